@@ -38,8 +38,8 @@ function search(design, isolation, seed, forMs) {
 }
 
 describe.skipIf(!canSimulate)('generated services', () => {
-  /** The nightly run raises this. */
-  const count = Number(process.env.FTEST_GENERATED_SERVICES ?? 2);
+  /** Only the nightly run sets this. CI has the fixed design below. */
+  const count = Number(process.env.FTEST_GENERATED_SERVICES ?? 0);
   /** Limits each search, for a quick pass over many services. */
   const forMs = Number(process.env.FTEST_GENERATED_MS ?? 600_000);
   const samples = fc.sample(designs, { seed: 1, numRuns: count, unbiased: true });

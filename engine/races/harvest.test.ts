@@ -8,7 +8,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
 import { defineTarget, races, replay } from '../../index.ts';
 import { findProgram } from '../../runtime/installed.ts';
-import { canSimulate, folderWith } from '../../targets/real/databases/testing/target.ts';
+import { canSimulate, folderWith, untilFindings } from '../../targets/real/databases/testing/target.ts';
 
 const fixture = (name) => fileURLToPath(new URL(`testing/harvest/${name}`, import.meta.url));
 
@@ -44,11 +44,6 @@ async function search(target, command, options) {
   return { ...(await races({ target, harvest, seed: 1, store, report: false, ...options })), harvest };
 }
 
-function untilFinding() {
-  const found = new AbortController();
-  return { signal: found.signal, onProgress: ({ type }) => type === 'race' && found.abort() };
-}
-
 const onlyRecording = { forMs: 1 };
 const subjectsOf = ({ gaps }, wanted) => gaps.flatMap(({ code, subjects }) => (code === wanted ? subjects : []));
 
@@ -58,7 +53,7 @@ describe.skipIf(!canSimulate)('a harvest', () => {
 
   test('of Node.js finds a race in uncommitted fixtures, pairs different tests, and is replayed', async () => {
     const target = targetOf(nodeServer, { ...postgres, cache: { kind: 'redis' } });
-    const results = await search(target, nodeSuite);
+    const results = await search(target, nodeSuite, { stages: 1 });
     const { findings, pairs, counts, harvest } = results;
     expect(counts).toMatchObject({ routesHarvested: 3, routesReplayed: 2 });
     expect(subjectsOf(results, 'not-replayed')).toEqual(['POST /announce (got 500 instead of 200)']);
@@ -78,6 +73,7 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     await races({
       target,
       harvest,
+      seed: 1,
       ...onlyRecording,
       store: folderWith({}),
       onProgress: ({ message }) => messages.push(message),
@@ -99,7 +95,7 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     const results = await search(
       targetOf(nodeServer, postgres, { EXITS_WITHOUT_MOCK: '1' }),
       nodeSuite,
-      untilFinding(),
+      untilFindings(1),
     );
     expect(results).toMatchObject({ counts: { routesReplayed: 2 }, findings: [{ places: ['counters.total'] }] });
     expect(subjectsOf(results, 'not-replayed')).toEqual(['POST /announce (got no reply instead of 200)']);
@@ -173,7 +169,7 @@ describe.skipIf(!canSimulate)('a harvest', () => {
       const target = targetOf([...manage, 'runserver', '--noreload', '0.0.0.0:3000'], {
         db: { kind: 'postgres', migrate: [...manage, 'migrate'], inputs: [fixture('django')] },
       });
-      const results = await search(target, `${manage.join(' ')} test __main__`, untilFinding());
+      const results = await search(target, `${manage.join(' ')} test __main__`, untilFindings(1));
       expect(results.counts).toMatchObject({ routesHarvested: 3, routesReplayed: 2 });
       expect(subjectsOf(results, 'not-replayed')).toEqual([
         'POST /upgrade (got 402 instead of 200, and its test mocks is_licensed)',
@@ -202,7 +198,7 @@ describe.skipIf(!canSimulate)('a harvest', () => {
   test.skipIf(!hasRails)("of Rails restores a controller test's session, and gives source lines", async () => {
     const server = ['puma', '--port', '3000', fixture('rails/config.ru')];
     const target = targetOf(server, postgres, { RAILS_ENV: 'production' });
-    const { counts, findings } = await search(target, `ruby ${fixture('rails/suite.rb')}`, untilFinding());
+    const { counts, findings } = await search(target, `ruby ${fixture('rails/suite.rb')}`, untilFindings(1));
     expect(counts).toMatchObject({ routesHarvested: 2, routesReplayed: 2 });
     expect(findings[0]).toMatchObject({ places: ['counters.total'], tests: ['CountersControllerTest#test_update'] });
     expect(findings[0].explanation.join(' ')).toMatch(/rails\/project\.rb:\d+/);

@@ -1,9 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
+import { isThorough } from '../../dev/testing/cases.ts';
 import { defineScenario, defineTarget, races } from '../../index.ts';
 import { canSimulate as canSimulateMysql, installedMysql } from '../../targets/real/databases/mysql/testing/target.ts';
-import { canSimulate, folderWith } from '../../targets/real/databases/testing/target.ts';
+import { canSimulate, folderWith, untilFindings } from '../../targets/real/databases/testing/target.ts';
 import { formatFindingFile, readFindingFile } from './finding-file.ts';
 import { checkAfterInsert, mysqlCases, noticingCases, postgresCases } from './testing/statements/cases.ts';
 
@@ -52,11 +53,13 @@ describe.each([
   },
 ])('inside the statements of $database.kind', ({ database, canRun, racy, correct, noticing }) => {
   test.runIf(canRun)('each race is found and explained', { timeout: 900_000 }, async () => {
-    const { findings } = await search(database, racy, { forMs: 900_000 });
+    const cases = Object.entries(racy).filter(([, { isVariant }]) => isThorough || !isVariant);
+    const limits = isThorough ? {} : { stages: 1, ...untilFindings(cases.length) };
+    const { findings } = await search(database, Object.fromEntries(cases), { forMs: 900_000, ...limits });
     const explained = findings.filter(
       ({ kind, order, cause }) => kind === 'state' && order.holds[0].isInside && cause.isConfirmed,
     );
-    expect(explained.map(caseOf).sort()).toEqual(Object.keys(racy).sort());
+    expect(explained.map(caseOf).sort()).toEqual(cases.map(([name]) => name).sort());
     expect(explained.flatMap(({ steps }) => steps).filter(({ waitedForLock }) => waitedForLock)).toEqual([]);
   });
 
@@ -71,7 +74,9 @@ describe.each([
     expect(await search(database, { noticing })).toMatchObject({ findings: [], pairs: [{ status: 'not-tested' }] });
   });
 
-  test.runIf(canRun)('real processes race too, and the finding file keeps the order', async () => {
+  const runsProcesses = canRun && (isThorough || database.kind === 'postgres');
+
+  test.runIf(runsProcesses)('real processes race too, and the finding file keeps the order', async () => {
     const { findings } = await search(database, { function: racy.function }, { runtime: 'process' });
     expect(findings).toMatchObject([{ kind: 'state', order: { holds: [{ isInside: true }, {}] } }]);
     const file = `${folderWith({})}/finding.yaml`;

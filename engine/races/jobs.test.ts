@@ -2,24 +2,34 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
+import { isThorough } from '../../dev/testing/cases.ts';
 import { describePair } from '../../harness/races/names.ts';
 import { races, replay } from '../../index.ts';
-import { canSimulate, folderWith } from '../../targets/real/databases/testing/target.ts';
+import { canSimulate, folderWith, untilFindings } from '../../targets/real/databases/testing/target.ts';
+import { readOptions } from '../options/read-options.ts';
+import { splitControls } from '../progress.ts';
+import { searchRaces } from './search.ts';
 
 const config = fileURLToPath(new URL('testing/jobs/ftest.config.mjs', import.meta.url));
 
-const search = (target, fixed, options) =>
-  races({
-    target,
-    config,
-    targetOption: `fixed=${fixed}`,
-    seed: 1,
-    stages: 1,
-    workers: 1,
-    store: folderWith({}),
-    report: false,
-    ...options,
-  });
+const optionsOf = (fixed) => ({
+  config,
+  targetOption: `fixed=${fixed}`,
+  seed: 1,
+  stages: 1,
+  workers: 1,
+  store: folderWith({}),
+  report: false,
+});
+
+const search = (target, fixed, options) => races({ target, ...optionsOf(fixed), ...options });
+
+/** Searches only the findings' pairs in the fixed version, starting with the orders that exposed the bug. */
+function searchFixedPairs(target, findings) {
+  const [session, options] = splitControls(optionsOf('yes'));
+  const settings = { ignore: [], isAccepted: () => false, only: findings };
+  return searchRaces({ ...readOptions('races', options), target }, settings, session);
+}
 
 const outlineOf = (finding) => `${describePair(finding)}: ${finding.places} #${finding.cause.fixes.split('#')[1]}`;
 const codesOf = ({ gaps }) => gaps.map(({ code }) => code);
@@ -42,12 +52,16 @@ describe.skipIf(!canSimulate)('jobs', () => {
       [],
     ],
   ])('%s has a finding, and its fixed version has none', async (target, expected, gaps) => {
-    const { valid, findings } = await search(target, 'no');
+    const { valid, findings } = await search(target, 'no', isThorough ? {} : untilFindings(expected.length));
     expect(findings.map(outlineOf)).toEqual(expected);
     expect([valid, findings.every(({ cause }) => cause.isConfirmed)]).toEqual([false, true]);
 
-    const fixed = await search(target, 'yes');
-    expect(fixed).toMatchObject({ valid: true, findings: [], warnings: [] });
+    // A gap may come from another pair than the finding's.
+    const needsAllPairs = isThorough || gaps.length > 0;
+    const fixed = await (needsAllPairs ? search(target, 'yes') : searchFixedPairs(target, findings));
+    expect(fixed).toMatchObject({ ...(needsAllPairs && { valid: true }), findings: [], problems: [], warnings: [] });
+    for (const { form } of findings)
+      expect(fixed.pairs).toContainEqual(expect.objectContaining({ form, status: 'passed' }));
     expect(fixed.counts).toMatchObject({
       pairsNotTested: 0,
       jobs: new Set(findings[0].jobs.map(({ name }) => name)).size,

@@ -1,12 +1,13 @@
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
+import { sized } from '../../dev/testing/cases.ts';
 import { defineScenario, defineTarget, races } from '../../index.ts';
 import { canSimulate, folderWith } from '../../targets/real/databases/testing/target.ts';
 
 const fixture = (name) => fileURLToPath(new URL(`testing/kinds/${name}`, import.meta.url));
 
-function search(steps, { hasRedis, environment, ...fields } = {}) {
+function search(steps, { hasRedis, environment, stages = sized(1, 4), ...fields } = {}) {
   const target = defineTarget({
     name: 'kinds',
     roles: { app: { nodes: 1 } },
@@ -35,7 +36,7 @@ function search(steps, { hasRedis, environment, ...fields } = {}) {
       return response;
     });
   });
-  return races({ target, workload, seed: 1, store: folderWith({}), report: false });
+  return races({ target, workload, seed: 1, stages, store: folderWith({}), report: false });
 }
 
 const sending =
@@ -123,15 +124,15 @@ describe.skipIf(!canSimulate)('a search finds', () => {
   });
 
   test('a race in a test with a stream and a long poll', async () => {
-    const results = await search(async (send) => {
+    const steps = async (send) => {
       const { value } = await (await send('/stream')).body.getReader().read();
       expect(Buffer.from(value).toString()).toContain('hello');
       const polled = send('GET /poll');
       await new Promise((resolve) => setTimeout(resolve, 100));
       await send('/publish');
       expect((await polled).ok).toBe(true);
-    });
-    expect(results).toMatchObject({
+    };
+    expect(await search(steps, { stages: 4 })).toMatchObject({
       valid: false,
       runsAsProcesses: true,
       gaps: [{ code: 'stream', subjects: ['POST /stream', 'GET /poll'] }],
@@ -140,7 +141,7 @@ describe.skipIf(!canSimulate)('a search finds', () => {
 
   test('a race in a test that fails, and does not advise real processes with a stand-in', async () => {
     const steps = (send) => send('/deposit').then(() => Promise.reject(new Error('wrong total')));
-    expect(await search(steps, { standIns: { 'smtp.example.com': 'smtp' } })).toMatchObject({
+    expect(await search(steps, { standIns: { 'smtp.example.com': 'smtp' }, stages: 4 })).toMatchObject({
       valid: false,
       runsAsProcesses: false,
       gaps: [{ code: 'test-failed', subjects: [expect.stringContaining('wrong total')] }],
@@ -150,7 +151,7 @@ describe.skipIf(!canSimulate)('a search finds', () => {
 
 describe.skipIf(!canSimulate)('a search does not fail for', () => {
   test('a counted attempt', async () => {
-    expect(await search(sending('/limited'), { hasRedis: true })).toMatchObject({
+    expect(await search(sending('/limited'), { hasRedis: true, stages: 4 })).toMatchObject({
       valid: true,
       findings: [],
       gaps: [{ code: 'counted-attempts', subjects: ['cache hits:ann'] }],
@@ -158,7 +159,7 @@ describe.skipIf(!canSimulate)('a search does not fail for', () => {
   });
 
   test('a spare or a lost session', async () => {
-    const results = await search(sending('/visit', '/login'));
+    const results = await search(sending('/visit', '/login'), { stages: 4 });
     expect([results.valid, subjectsOf(results, 'spare-sessions')]).toEqual([true, ['sessions']]);
   });
 

@@ -1,13 +1,16 @@
-import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { replay } from '../../index.ts';
+import { isThorough } from '../../dev/testing/cases.ts';
 import { findProgram } from '../../runtime/installed.ts';
 import { canSimulate, folderWith } from '../../targets/real/databases/testing/target.ts';
+import { readOptions } from '../options/read-options.ts';
+import { splitControls } from '../progress.ts';
+import { recheckSettings, verdictOfRecheck } from './recheck.ts';
+import { searchRaces } from './search.ts';
 
 const config = fileURLToPath(new URL('testing/queues/ftest.config.ts', import.meta.url));
 
-/** A finding's file limits the search to the crashes of the job. */
+/** Searches only the crashes of the job, like the replay of a finding, but with a fixed seed. */
 async function crash(target, job, isFixed) {
   const hold = { site: 'none', skip: 0 };
   const race = {
@@ -17,9 +20,11 @@ async function crash(target, job, isFixed) {
     form: 'crash',
     order: { first: 0, holds: [hold], copies: 1 },
   };
-  const text = `target: ${target}\ntarget-option: fixed=${isFixed},workers=1\nrace: ${JSON.stringify(race)}\n`;
-  const { findings } = await replay({ run: join(folderWith({ 'finding.yaml': text }), 'finding.yaml'), config });
-  return findings[0];
+  const targetOption = `fixed=${isFixed},workers=1`;
+  const [session, given] = splitControls({ config, targetOption, seed: 1, workers: 1, store: folderWith({}) });
+  const kept = { target, race, options: readOptions('races', given) };
+  const settings = recheckSettings(kept, { ignore: [], entries: [] });
+  return verdictOfRecheck(kept, await searchRaces({ ...kept.options, target }, settings, session));
 }
 
 const queues = [
@@ -29,6 +34,9 @@ const queues = [
   ['sidekiq', 'job Credit', findProgram('sidekiq')],
 ];
 
+/** One queue for each fault: BullMQ's worker is killed, and Sidekiq's loses its connection. */
+const withFixedVersion = ['bullmq', 'sidekiq'];
+
 for (const [target, job, isInstalled] of queues) {
   test.skipIf(!canSimulate || !isInstalled)(
     `${target} delivers an interrupted job again`,
@@ -36,8 +44,13 @@ for (const [target, job, isInstalled] of queues) {
     async () => {
       expect(await crash(target, job, false)).toMatchObject({
         reason: 'reproduced',
-        race: { symptom: 'duplicate', jobs: [{ name: job, kind: 'task', trigger: 'POST /orders' }] },
+        race: {
+          symptom: 'duplicate',
+          places: ['ledger'],
+          jobs: [{ name: job, kind: 'task', trigger: 'POST /orders' }],
+        },
       });
+      if (!isThorough && !withFixedVersion.includes(target)) return;
       expect(await crash(target, job, true)).toMatchObject({ reason: 'not reproduced, in 2 orders' });
     },
   );

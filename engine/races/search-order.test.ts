@@ -11,11 +11,11 @@ const targetOf = (server, schema, variables) =>
   defineTarget({
     name: 'app',
     roles: { app: { nodes: 1 } },
-    databases: { db: { kind: 'postgres', schema }, queue: { kind: 'redis' } },
+    databases: { db: { kind: 'postgres', schema } },
     clientPorts: [3000],
     plan: ({ urls }) => ({
       command: ['node', fixture(server)],
-      environment: { PORT: '3000', DATABASE_URL: urls.db, REDIS_URL: urls.queue, ...variables },
+      environment: { PORT: '3000', DATABASE_URL: urls.db, ...variables },
     }),
   });
 

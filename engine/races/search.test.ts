@@ -1,23 +1,28 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { sized } from '../../dev/testing/cases.ts';
+import { isThorough, sized } from '../../dev/testing/cases.ts';
 import { defineScenario, defineTarget, races } from '../../index.ts';
-import { canSimulate, folderWith } from '../../targets/real/databases/testing/target.ts';
+import { canSimulate, folderWith, untilFindings } from '../../targets/real/databases/testing/target.ts';
 
 const beside = (name) => fileURLToPath(new URL(name, import.meta.url));
 
-const settings = () => ({ seed: 1, store: folderWith({}), report: false });
+const settings = () => ({ seed: 1, stages: sized(1, 4), store: folderWith({}), report: false });
+
+const db = { kind: 'postgres', schema: beside('testing/shop/schema.sql') };
+const withQueue = { databases: { db, queue: { kind: 'redis' } } };
+const withWorker = { ...withQueue, roles: { app: { nodes: 1 }, worker: { nodes: 1, clients: false } } };
+const withTwoCopies = { roles: { app: { nodes: 2, quorum: false } } };
 
 const store = (fields) =>
   defineTarget({
     name: 'store',
     roles: { app: { nodes: 1 } },
-    databases: { db: { kind: 'postgres', schema: beside('testing/shop/schema.sql') }, queue: { kind: 'redis' } },
+    databases: { db },
     clientPorts: [3000],
     plan: ({ role, ports, urls }) => ({
       command: ['node', beside('testing/shop/server.mjs')],
-      environment: { ROLE: role, PORT: String(ports[3000]), DATABASE_URL: urls.db, REDIS_URL: urls.queue },
+      environment: { ROLE: role, PORT: String(ports[3000]), DATABASE_URL: urls.db, REDIS_URL: urls.queue ?? '' },
     }),
     ...fields,
   });
@@ -45,16 +50,14 @@ describe.skipIf(!canSimulate)('a search for races', () => {
   });
 
   test('needs two copies to defeat a lock in memory', async () => {
-    const { findings } = await search((post) => post('/take-with-mutex'), {
-      roles: { app: { nodes: 2, quorum: false } },
-    });
+    const { findings } = await search((post) => post('/take-with-mutex'), withTwoCopies, { stages: sized(2, 4) });
     expect(findings).toMatchObject([{ kind: 'state', form: 'twice', order: { copies: 2 } }]);
   });
 
   test('ends after the given stages, confirms their minor differences, and names the limit', async () => {
     const { findings, gaps } = await search(
       (post) => post('/take-with-mutex').then(() => post('/names')),
-      { roles: { app: { nodes: 2, quorum: false } } },
+      withTwoCopies,
       { stages: 1 },
     );
     expect(findings).toMatchObject([{ kind: 'error' }]);
@@ -62,9 +65,7 @@ describe.skipIf(!canSimulate)('a search for races', () => {
   });
 
   test('holds a request while its own job runs', async () => {
-    const { findings } = await search((post) => post('/orders'), {
-      roles: { app: { nodes: 1 }, worker: { nodes: 1, clients: false } },
-    });
+    const { findings } = await search((post) => post('/orders'), withWorker);
     expect(findings).toMatchObject([
       { kind: 'state', form: 'job', places: ['orders.is_confirmed'] },
       // BLPOP removes the task before it is done.
@@ -73,9 +74,7 @@ describe.skipIf(!canSimulate)('a search for races', () => {
   });
 
   test('allows both jobs to run after both requests', async () => {
-    const { pairs } = await search((post) => post('/reset').then(() => post('/take-and-report')), {
-      roles: { app: { nodes: 1 }, worker: { nodes: 1, clients: false } },
-    });
+    const { pairs } = await search((post) => post('/reset').then(() => post('/take-and-report')), withWorker);
     expect(pairs.filter(({ jobs }) => !jobs).map(({ form, status }) => `${form} ${status}`)).toEqual([
       'twice passed',
       'crash finding',
@@ -89,7 +88,8 @@ describe.skipIf(!canSimulate)('a search for races', () => {
 
   test('reports the replies behind an accepted difference, accepts them with it, and masks their tokens', async () => {
     const acceptedFile = join(folderWith({}), 'accepted.yml');
-    const searchWith = (options) => search((post) => post('/tokens'), {}, { acceptedFile, strict: true, ...options });
+    const searchWith = (options) =>
+      search((post) => post('/tokens'), {}, { acceptedFile, strict: true, stages: 4, ...options });
     const { findings } = await searchWith({ accept: true });
     expect(findings).toMatchObject([{ kind: 'state' }, { kind: 'reply' }]);
     expect(JSON.stringify(findings)).not.toContain('c0ffee');
@@ -158,37 +158,45 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     ['true', /sent no request/],
     ['redis-cli set a 1', /to a database itself, but no request.*in-process/],
   ])('says what is wrong with the command %s', async (command, message) => {
-    expect(await races({ target: store(), test: command, ...settings() })).toMatchObject({
+    expect(await races({ target: store(withQueue), test: command, ...settings() })).toMatchObject({
       valid: 'unknown',
       problems: [expect.stringMatching(message)],
     });
   });
 
-  const example = (target, version) =>
+  const example = (target, version, options) =>
     races({
       target,
       config: beside('../../examples/11-ten-bugs/races.config.ts'),
       targetOption: `version=${version}`,
       ...settings(),
       workers: 1,
+      ...options,
     });
 
   const examples = [
-    ['wallet', 'state', 'wallets.balance'],
     ['shifts', 'state', 'duties.is_on_call'],
     ['prices', 'state', 'redis price:*'],
-    ['search', 'state', 'search_index'],
-    ['invoices', 'state', 'redis last-invoice.value'],
-    ['signup', 'crash', 'emails'],
     ['thumbnails', 'crash', 'redis thumbnails'],
     ['logins', 'crash', 'redis attempts:ann.expires'],
   ];
 
-  test.each(examples)('finds the bug of the example %s', async (target, kind, place) => {
-    expect((await example(target, 'original')).findings[0]).toMatchObject({
-      kind,
-      places: expect.arrayContaining([place]),
-    });
-    expect((await example(target, 'fixed')).valid).toBe(true);
-  });
+  /** Other tests find the same kinds of bugs in smaller applications. */
+  const similarExamples = [
+    ['wallet', 'state', 'wallets.balance'],
+    ['search', 'state', 'search_index'],
+    ['invoices', 'state', 'redis last-invoice.value'],
+    ['signup', 'crash', 'emails'],
+  ];
+
+  test.each([...examples, ...(isThorough ? similarExamples : [])])(
+    'finds the bug of the example %s',
+    async (target, kind, place) => {
+      expect((await example(target, 'original', isThorough ? {} : untilFindings(1))).findings[0]).toMatchObject({
+        kind,
+        places: expect.arrayContaining([place]),
+      });
+      expect((await example(target, 'fixed')).valid).toBe(true);
+    },
+  );
 });

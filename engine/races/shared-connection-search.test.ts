@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { sized } from '../../dev/testing/cases.ts';
 import { defineScenario, defineTarget, races } from '../../index.ts';
 import { canSimulate, folderWith } from '../../targets/real/databases/testing/target.ts';
 
@@ -25,6 +26,7 @@ test.runIf(canSimulate)('requests that share a connection are interleaved', asyn
     target,
     workload,
     seed: 1,
+    stages: sized(1, 4),
     store,
     report: false,
     workers: 1,

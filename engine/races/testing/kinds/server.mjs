@@ -1,12 +1,11 @@
 // Each route has a kind of race that a comparison could overlook, or a correct behaviour that it could take for one.
 import { createHash, randomBytes, randomInt, randomUUID } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
-import express from 'express';
-import { Redis } from 'ioredis';
+import { createServer, STATUS_CODES } from 'node:http';
 import pg from 'pg';
 
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
-const redis = process.env.REDIS_URL && new Redis(process.env.REDIS_URL);
+const redis = process.env.REDIS_URL && new (await import('ioredis')).Redis(process.env.REDIS_URL);
 const queryOn =
   (db) =>
   async (sql, ...values) =>
@@ -40,13 +39,15 @@ async function redeem(code, one = query) {
 async function startSession(response, one = query) {
   const id = randomBytes(16).toString('hex');
   await one("INSERT INTO sessions VALUES ($1, 'ann')", id);
-  response.cookie('sid', id);
+  response.setHeader('set-cookie', `sid=${id}; Path=/`);
 }
 
 const sessionIdOf = ({ headers }) => headers.cookie.slice('sid='.length);
 const findSession = (request) => query('SELECT * FROM sessions WHERE id = $1', sessionIdOf(request));
 const endSession = (request) => query('DELETE FROM sessions WHERE id = $1', sessionIdOf(request));
 const countAttempt = () => redis.multi().incr('hits:ann').expire('hits:ann', 900).exec();
+const withType = (response, type) => response.setHeader('content-type', type);
+const redirect = (response, location) => response.writeHead(302, { location }).end();
 const news = new EventEmitter();
 
 const routes = {
@@ -83,16 +84,17 @@ const routes = {
       await one('DELETE FROM menus');
       await one('INSERT INTO menus VALUES ($1)', body?.name ?? 'seeded');
     }),
-  order: (_, response) => response.json({ id: randomUUID() }),
+  order: (_, response) => withType(response, 'application/json').end(JSON.stringify({ id: randomUUID() })),
   webhook({ body: { id }, headers }) {
     if (headers['x-signature'] !== createHash('sha256').update(id).digest('hex')) return 401;
     return transaction(async (one) => {
       if (await one('INSERT INTO events VALUES ($1) ON CONFLICT DO NOTHING RETURNING 1', id)) await deposit(1, one);
     });
   },
-  download: async (_, response) => response.redirect((await redeem('a')) ? '/file' : '/used'),
+  download: async (_, response) => redirect(response, (await redeem('a')) ? '/file' : '/used'),
   rpc: async ({ body }) => ((await redeem(body.method)) ? 200 : 409),
-  form: async (_, response) => ((await depositIfUnchanged()) ? response.redirect('/') : response.send('<form></form>')),
+  form: async (_, response) =>
+    (await depositIfUnchanged()) ? redirect(response, '/') : withType(response, 'text/html').end('<form></form>'),
   quota: async () => redis.set('quota', Number(await redis.get('quota')) + 1, 'EX', 10),
   count: () => redis.incr('visits').then(() => 200),
   refresh: async () => redis.eval("return redis.call('SET', KEYS[1], ARGV[1])", 1, 'visits', await redis.get('visits')),
@@ -123,16 +125,19 @@ const routes = {
     );
   },
   logout: endSession,
-  stream: (_, response) => response.type('text/event-stream').write('data: hello\n\n'),
+  stream: (_, response) => withType(response, 'text/event-stream').write('data: hello\n\n'),
   poll: () => once(news, 'news'),
   publish: () => deposit(1).then(() => news.emit('news')),
 };
 
-express()
-  .all('/:route', express.json(), async (request, response) => {
-    const result = await routes[request.params.route](request, response);
-    if (!response.headersSent) response.sendStatus(typeof result === 'number' ? result : 200);
-  })
-  .listen(process.env.PORT);
+// Every run of a search loads the program again, so it uses no framework.
+createServer(async (request, response) => {
+  const body = JSON.parse(Buffer.concat(await request.toArray()).toString() || '{}');
+  const handle = async () => routes[request.url.slice(1)]({ body, headers: request.headers }, response);
+  const result = await handle().catch(() => 500);
+  if (response.headersSent) return;
+  response.statusCode = typeof result === 'number' ? result : 200;
+  withType(response, 'text/plain').end(STATUS_CODES[response.statusCode]);
+}).listen(process.env.PORT);
 
 if (process.env.BILLS) setInterval(() => deposit(-1, query, 2), 60_000);

@@ -1,11 +1,11 @@
 // Each route shows one thing that a search for races must handle.
 import { randomBytes } from 'node:crypto';
 import { createServer } from 'node:http';
-import { Redis } from 'ioredis';
 import pg from 'pg';
 
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
-const redis = new Redis(process.env.REDIS_URL);
+// Every run of a search loads the program again, and most tests need no queue.
+const redis = process.env.REDIS_URL && new (await import('ioredis')).Redis(process.env.REDIS_URL);
 const queryOn =
   (db) =>
   async (sql, ...values) =>

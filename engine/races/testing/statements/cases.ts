@@ -9,9 +9,13 @@ export interface StatementCase {
   readonly sql: string | readonly string[];
   /** The statement of a second request. The race is then between the two. */
   readonly rival?: string;
+  /** Set if another case has the same mechanism, so that only the nightly run needs this one. */
+  readonly isVariant?: true;
 }
 
 type Cases = Readonly<Record<'racy' | 'correct', Readonly<Record<string, StatementCase>>>>;
+
+const variant = (each: StatementCase): StatementCase => ({ ...each, isVariant: true });
 
 const readAndWrite = (lock = '') =>
   `SELECT n INTO seen FROM @t WHERE id = 1 ${lock}; UPDATE @t SET n = seen + 1 WHERE id = 1;`;
@@ -27,7 +31,7 @@ const inFunction = (body: string) => ({ schema: plpgsql(body), sql: 'SELECT @f()
 
 export const postgresCases: Cases = {
   racy: {
-    function: inFunction(readAndWrite()),
+    function: variant(inFunction(readAndWrite())),
     function_of_row: { schema: plpgsql(readAndWrite()), sql: 'SELECT id, @f() FROM @t' },
     block: { sql: `DO ${block(readAndWrite())}` },
     second_commit: {
@@ -47,7 +51,7 @@ export const postgresCases: Cases = {
     cte: {
       sql: 'WITH seen AS (SELECT n FROM @t WHERE id = 1) UPDATE @t SET n = (SELECT n + 1 FROM seen) WHERE id = 1',
     },
-    not_exists: { sql: ifAbsent },
+    not_exists: variant({ sql: ifAbsent }),
     one_of_several: { sql: ['UPDATE @t SET n = n WHERE id = 1', nextNumber, 'SELECT n FROM @t'] },
     one_string: { sql: `BEGIN; DELETE FROM @log WHERE n = 1; ${log}; COMMIT` },
     plain_rival: {
@@ -76,20 +80,20 @@ const inOneString = readAndWrite().replaceAll('seen', '@seen');
 
 export const mysqlCases: Cases = {
   racy: {
-    procedure: inProcedure(readAndWrite()),
+    procedure: variant(inProcedure(readAndWrite())),
     second_commit: inProcedure(`${log}; ${readAndWrite()}`),
-    lock_without_transaction: inProcedure(readAndWrite('FOR UPDATE')),
-    if_not_exists: inProcedure(
-      `IF NOT EXISTS (SELECT 1 FROM @t WHERE n = 7) THEN INSERT INTO @t (n) VALUES (7); END IF;`,
+    lock_without_transaction: variant(inProcedure(readAndWrite('FOR UPDATE'))),
+    if_not_exists: variant(
+      inProcedure(`IF NOT EXISTS (SELECT 1 FROM @t WHERE n = 7) THEN INSERT INTO @t (n) VALUES (7); END IF;`),
     ),
     function: { schema: compound('FUNCTION @f() RETURNS int', `${readAndWrite()} RETURN 1;`), sql: 'SELECT @f()' },
     trigger: {
       schema: compound('TRIGGER @f BEFORE INSERT ON @log FOR EACH ROW', 'SET NEW.n = (SELECT count(*) FROM @log);'),
       sql: readCommitted(log),
     },
-    not_exists: { sql: readCommitted(ifAbsent) },
+    not_exists: variant({ sql: readCommitted(ifAbsent) }),
     one_of_several: { sql: ['UPDATE @t SET n = n WHERE id = 1', ...readCommitted(nextNumber), 'SELECT n FROM @t'] },
-    one_string: { sql: inOneString },
+    one_string: variant({ sql: inOneString }),
     myisam: { schema: 'ALTER TABLE @t ENGINE = MyISAM;', sql: inOneString },
     plain_rival: {
       ...inProcedure(`DO GET_LOCK('@f', 10); ${readAndWrite()} DO RELEASE_LOCK('@f');`),

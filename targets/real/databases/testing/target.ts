@@ -100,6 +100,13 @@ export async function probed(databases, options, work, extend = (target) => targ
   return result;
 }
 
+/** Returns the options that end a search for races as soon as it has this many findings. */
+export function untilFindings(count) {
+  const found = new AbortController();
+  let seen = 0;
+  return { signal: found.signal, onProgress: ({ type }) => type === 'race' && ++seen === count && found.abort() };
+}
+
 /** Writes files into a folder that is removed after the test. */
 export function folderWith(files, folder = mkdtempSync(join(tmpdir(), 'ftest-databases-'))) {
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));

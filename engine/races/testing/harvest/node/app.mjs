@@ -1,6 +1,5 @@
 // A counter on PostgreSQL or MySQL. It has a single connection, so that a test can wrap everything in a transaction.
 import express from 'express';
-import { Redis } from 'ioredis';
 
 const url = process.env.DATABASE_URL;
 const connections = process.env.PORT && !process.env.NODE_TEST_CONTEXT ? 4 : 1;
@@ -15,7 +14,7 @@ async function connect() {
 }
 
 export const db = await connect();
-export const redis = process.env.REDIS_URL && new Redis(process.env.REDIS_URL);
+export const redis = process.env.REDIS_URL && new (await import('ioredis')).Redis(process.env.REDIS_URL);
 export const services = { notify: () => fetch('https://hooks.example.com/') };
 
 export const app = express()
