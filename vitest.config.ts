@@ -19,7 +19,7 @@ const systems = [
 
 /** Tests that run native programs in the simulator. They are CPU-bound, and would starve servers in real time. */
 const native = [
-  ...testsOf('targets/real/databases'),
+  ...testsOf('targets/real/databases', 'runtime/sim/hosting/stacks'),
   'cli/checkpoints.test.ts',
   'engine/explore/{application-cause,worker-requests}.test.ts',
   'cli/commands/{races,record}.test.ts',
@@ -113,6 +113,9 @@ const slow = [
   'cli/commands/clean.test.ts',
   'runtime/real/loopback/run.test.ts',
   'examples/nodes.test.ts',
+  ...['harvest', 'inside-statements', 'jobs', 'kinds-search', 'queues', 'search'].map(
+    (name) => `engine/races/${name}.test.ts`,
+  ),
   'targets/real/etcd/members.test.ts',
   'targets/real/etcd/three-members.test.ts',
 ];

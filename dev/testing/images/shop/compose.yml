@@ -34,7 +34,8 @@ services:
     image: ${IMAGES:-ftest-stand-in}/postgres
     environment: { POSTGRES_USER: shop, POSTGRES_PASSWORD: p@ss word, POSTGRES_DB: orders }
     volumes: ["data:/var/lib/postgresql/data"]
-    healthcheck: { test: [CMD, pg_isready, --host=127.0.0.1, --username=shop, --dbname=orders], interval: 2s, retries: 30 }
+    healthcheck:
+      { test: [CMD, pg_isready, --host=127.0.0.1, --username=shop, --dbname=orders], interval: 2s, retries: 30 }
   cache:
     image: ${IMAGES:-ftest-stand-in}/redis
     command: [--requirepass, opensesame]

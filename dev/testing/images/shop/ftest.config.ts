@@ -9,14 +9,15 @@ const images = process.env.IMAGES ?? 'ftest-stand-in';
 const selling =
   (service: string, count: number) =>
   async ({ url, attempt, eventually }: ScenarioContext): Promise<void> => {
-    const send = async (method: string): Promise<string> => {
-      const response = await fetch(url(service, '/sales'), { method, signal: AbortSignal.timeout(5000) });
-      assert.equal(response.status, 200);
-      return response.text();
-    };
+    const send = (method: string): Promise<Response> =>
+      fetch(url(service, '/sales'), { method, signal: AbortSignal.timeout(5000) });
     let acknowledged = 0;
-    for (let i = 0; i < count; i++) if ((await attempt(() => send('POST'))) !== undefined) acknowledged++;
-    const total = Number(await eventually(() => send('GET')));
+    for (let i = 0; i < count; i++) if ((await attempt(() => send('POST')))?.ok) acknowledged++;
+    const total = await eventually(async () => {
+      const response = await send('GET');
+      assert.equal(response.status, 200);
+      return Number(await response.text());
+    });
     assert.ok(total >= acknowledged, `the total is ${total} after ${acknowledged} sales`);
   };
 

@@ -9,5 +9,6 @@ services:
     restart: always
   db:
     image: ${MYSQL_IMAGE:-ftest-stand-in/mariadb}
-    environment: { MYSQL_RANDOM_ROOT_PASSWORD: "yes", MYSQL_USER: shop, MYSQL_PASSWORD: opensesame, MYSQL_DATABASE: orders }
+    environment:
+      { MYSQL_RANDOM_ROOT_PASSWORD: "yes", MYSQL_USER: shop, MYSQL_PASSWORD: opensesame, MYSQL_DATABASE: orders }
     volumes: ["./schema.sql:/docker-entrypoint-initdb.d/schema.sql:ro"]

@@ -3,7 +3,8 @@ services:
   app:
     image: ${IMAGES:-ftest-stand-in}/node
     command: [node, /shop/app.cjs]
-    environment: { DATABASE_URL: "postgres://postgres:postgres@db/postgres", REDIS_URL: "redis://cache" }
+    environment:
+      { DATABASE_URL: "postgres://postgres:postgres@db/postgres", REDIS_URL: "redis://cache", BUG: "${BUG:-}" }
     volumes: ["./app.cjs:/shop/app.cjs:ro", "../../../../node_modules:/shop/node_modules:ro"]
     ports: ["8000"]
   db:
