@@ -168,6 +168,17 @@ describe.skipIf(!hasCompose || whyNoDocker !== undefined)('a running stack', () 
     expect(reproduce).toMatch(/^ftest --workload test-commands .*--compose compose.yml/);
     expect(outside.connections).toBe(2);
   });
+
+  test('gets the same verdict from its test commands in the simulator, which builds its image too', async () => {
+    const { cwd } = await project('simulated', 'twice');
+    const options = ['--profile', 'test', '--runtime', 'sim', '--time-limit', '2', '--concurrency', '2', '--rate', '4'];
+    const { checkers } = JSON.parse((await run(['--compose', 'compose.yml', ...options], cwd)).stdout);
+    expect(checkers, reasonsOf({ checkers })).toMatchObject({
+      commands: { valid: true, failed: 0 },
+      nodes: { valid: true },
+      assertions: { evaluated: 2, violated: [{ message: 'no add is applied twice', node: 'tester' }] },
+    });
+  });
 });
 
 /** Writes a project whose services, given as `name: [script, settings]`, each run a line of JavaScript. */
@@ -206,6 +217,11 @@ const withClient = [
 const afterMigration = { depends_on: { migrate: { condition: 'service_completed_successfully' } } };
 
 describe.skipIf(!hasCompose || whyNoDocker !== undefined)('a stack with a client', () => {
+  test('runs in the simulator', async () => {
+    const cwd = await scripted('simulated-client', { app: [listen, { build: '.' }] });
+    expectValid(JSON.parse((await run([...withClient, '--runtime', 'sim', '--time-limit', '2'], cwd)).stdout));
+  });
+
   test.runIf(isThorough)(
     'runs every final check, reports a worker that was killed too early, and records its variables',
     async () => {

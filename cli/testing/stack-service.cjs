@@ -27,6 +27,13 @@ const serve = (answer) =>
     )
     .listen(80);
 
+/** The test's own listener on the gateway stands for a real database that a .env file names. */
+function connectOutside() {
+    const hex = /\t00000000\t(\w{8})\t/.exec(fs.readFileSync('/proc/net/route', 'utf8'))[1];
+    const socket = net.connect(OUTSIDE, Buffer.from(hex, 'hex').reverse().join('.'), () => socket.destroy());
+    socket.on('error', () => {});
+}
+
 const roles = {
   migrate: () => fs.writeFileSync('/data/count', fs.readFileSync('/seed/count')),
   db() {
@@ -39,10 +46,8 @@ const roles = {
     });
   },
   app() {
-    // The test's own listener on the gateway stands for a real database that a .env file names.
-    const hex = /\t00000000\t(\w{8})\t/.exec(fs.readFileSync('/proc/net/route', 'utf8'))[1];
-    const socket = net.connect(OUTSIDE, Buffer.from(hex, 'hex').reverse().join('.'), () => socket.destroy());
-    socket.on('error', () => {});
+    // The simulator has no gateway.
+    if (fs.existsSync('/proc/net/route')) connectOutside();
     serve(async (path) => {
       if (BUG === 'twice' && path === '/add') await call('db', path);
       return call('db', path);

@@ -1,5 +1,4 @@
 /** Gives a test's target the unpacked images that the simulator runs. */
-import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
 import type { Announce } from '../../harness/run/interfaces.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
@@ -76,22 +75,18 @@ async function withImagesOfPlans(system: ContainerSystem, spec: TestSpec, lookUp
   return wanted.size === 0 ? system : { ...system, images };
 }
 
-/** Beside an application that runs from the project, a role uses its installed program if Docker cannot provide its image. */
+/** Beside an application that runs from the project, a role prefers its installed program to its image. */
 async function imageOrInstalled(
   finder: ImageFinder,
   plan: ContainerPlan,
   firstPlan: ContainerPlan,
 ): Promise<UnpackedImage | undefined> {
-  try {
-    return await finder.imageOf(plan.image as WholeImage);
-  } catch (error) {
-    const [name] = [...(plan.entrypoint ?? []), ...(plan.command ?? [])];
-    const isOptional = simulatedImageOf(firstPlan) === undefined && plan.simulator !== 'image';
-    const program = isOptional && name !== undefined ? findProgram(name) : undefined;
-    if (!(error instanceof RuntimeFailed) || program === undefined) throw error;
-    finder.announce(`using ${program} instead of an image: ${error.message}\n`);
-    return undefined;
-  }
+  const [name] = [...(plan.entrypoint ?? []), ...(plan.command ?? [])];
+  const isOptional = simulatedImageOf(firstPlan) === undefined && plan.simulator !== 'image';
+  const program = isOptional && name !== undefined ? findProgram(name) : undefined;
+  if (program === undefined) return finder.imageOf(plan.image as WholeImage);
+  finder.announce(`using ${program}; to run its image instead, add simulator: 'image' to the plan\n`);
+  return undefined;
 }
 
 /** Returns the digest of each image that `withImages` has given a target, by its name. */

@@ -95,7 +95,8 @@ export const ranked = <Item>(items: readonly Item[], scoreOf: (item: Item) => nu
     .sort((a, b) => b.score - a.score)
     .map(({ item }) => item);
 
-const seriesOf = ({ request, node, site, isOfJob }: Step): string => `${request} ${isOfJob ?? node} ${site}`;
+/** A proxy may give the same request to another node in the next run. */
+const seriesOf = ({ request, node, site, isOfJob }: Step): string => `${request} ${isOfJob ?? request ?? node} ${site}`;
 
 export class Statements {
   readonly steps: readonly Step[];
@@ -141,7 +142,7 @@ export class Statements {
     return this.steps.slice(this.steps.indexOf(step) + 1).filter(({ kind }) => kind === 'statement');
   }
 
-  /** Returns the number of earlier statements that have the same request, node, and site. */
+  /** Returns the number of earlier statements that have the same site, and the same request or else node. */
   repeatOf(step: Step): number {
     return this.#series.get(seriesOf(step))?.indexOf(step) ?? -1;
   }

@@ -186,7 +186,7 @@ export interface ContainerPlan {
   /**
    * With `native`, the simulator runs a Node.js program under its supervisor, as it runs any other program. That is
    * slower, but allows worker threads, child processes, and native addons. With `image`, it runs the plan's image instead of the
-   * project's files, as it does for any other program.
+   * project's files or an installed program.
    */
   readonly simulator?: 'native' | 'image';
   /** Set once the simulator has the plan's image. @internal */

@@ -1,5 +1,7 @@
 /** Recognizes the services that run a known database, and finds their credentials. */
+import { readdirSync } from 'node:fs';
 import { basename } from 'node:path';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
 import type { ContainerPlan } from '../../harness/systems/container-system.ts';
 import { allDescriptors, type Database } from '../../harness/systems/databases.ts';
 import type { ServerContainer } from '../../harness/systems/descriptors/descriptor.ts';
@@ -23,21 +25,39 @@ function mountedTextOf({ container }: ContainerPlan, path: string): string | und
   return mount?.kind === 'bind' ? contentOf(mount.source + path.slice(mount.target.length)) : undefined;
 }
 
-/** Splits a script into words too, and fills in its variables. */
-function wordsOf({ entrypoint = [], command = [], environment = {} }: ContainerPlan): readonly string[] {
-  const words = [...entrypoint, ...command];
+/** Replaces `$NAME`, its form with a default, and `$(cat FILE)`. */
+function expand(word: string, plan: ContainerPlan): string {
+  const ofVariable = (_: string, plain = '', braced = '', fallback = ''): string =>
+    plan.environment?.[plain || braced] || fallback;
+  return word
+    .replace(/\$(?:(\w+)|\{(\w+)(?::?-([^}]*)|:?\?[^}]*)?\})/g, ofVariable)
+    .replace(/\$\((?:cat |<)\s*([^\s)]+)\)/g, (_, path: string) => mountedTextOf(plan, path)?.trimEnd() ?? '');
+}
+
+/** Splits a script into words too. */
+function wordsOf(plan: ContainerPlan): readonly string[] {
+  const words = [...(plan.entrypoint ?? []), ...(plan.command ?? [])];
   const scriptAt = words.findIndex((_, i) => /^-\w*c$/.test(words[i - 1] ?? '') && /sh$/.test(words[i - 2] ?? ''));
   if (scriptAt < 0) return words;
-  return [...words[scriptAt]!.matchAll(/'([^']*)'|"([^"]*)"|([^\s;&]+)|[;&\n]/g)].map(
-    ([separator, literal, quoted, plain]) =>
-      literal ?? (quoted ?? plain ?? separator).replace(/\$\{?(\w+)\}?/g, (_, name: string) => environment[name] ?? ''),
+  return [...words[scriptAt]!.matchAll(/'([^']*)'|"([^"]*)"|((?:\$\([^)]*\)|[^\s;&])+)|[;&\n]/g)].map(
+    ([separator, literal, quoted, plain]) => literal ?? expand(quoted ?? plain ?? separator, plan),
   );
+}
+
+/** Returns the mounted files that the command names, and those that MySQL reads by itself. */
+function settingFilesOf(plan: ContainerPlan): readonly string[] {
+  const mounted = (plan.container?.mounts ?? []).flatMap((mount) => {
+    const names = mount.kind === 'bind' ? orUndefined(() => readdirSync(mount.source).sort()) : undefined;
+    return names?.map((name) => `${mount.target}/${name}`) ?? mount.target;
+  });
+  const named = wordsOf(plan).filter((word) => word.endsWith('.conf'));
+  return [...mounted.filter((path) => /^\/etc\/.*\.cnf$/.test(path)), ...named];
 }
 
 function describe(plan: ContainerPlan, environment: ServiceDatabase['environment']): ServerContainer {
   const words = wordsOf(plan);
-  const files = words.flatMap((word) => (word.endsWith('.conf') ? (mountedTextOf(plan, word) ?? []) : []));
-  const lines = files.flatMap((text) => text.split(/\r?\n/)).map((line) => line.trim().split(/\s+(.*)/));
+  const files = settingFilesOf(plan).flatMap((path) => mountedTextOf(plan, path) ?? []);
+  const lines = files.flatMap((text) => text.split(/\r?\n/)).map((line) => line.trim().split(/(?:\s*=\s*|\s+)(.*)/));
   return {
     variable: (name) =>
       environment[name] || mountedTextOf(plan, environment[`${name}_FILE`] ?? '')?.replace(/\n+$/, ''),
@@ -46,7 +66,7 @@ function describe(plan: ContainerPlan, environment: ServiceDatabase['environment
       const pattern = new RegExp(`^(?:--?${spellings}(?:[= ]|$)|${spellings}=)`);
       const at = words.findLastIndex((word) => pattern.test(word));
       if (at >= 0) return words[at]!.replace(pattern, '') || (words[at + 1] ?? '');
-      return lines.findLast(([key]) => key === name)?.[1]?.replace(/^(["'])(.*)\1$/, '$2');
+      return lines.findLast(([key]) => pattern.test(`${key}=`))?.[1]?.replace(/^(["'])(.*)\1$/, '$2');
     },
   };
 }

@@ -58,7 +58,7 @@ export interface Service {
   readonly scale?: number;
   readonly deploy?: {
     readonly replicas?: number;
-    readonly restart_policy?: { readonly condition?: string };
+    readonly restart_policy?: { readonly condition?: string; readonly max_attempts?: number };
     readonly resources?: { readonly reservations?: { readonly devices?: readonly unknown[] } };
   };
   readonly ports?: readonly { readonly target: number; readonly protocol?: string }[];
@@ -125,6 +125,10 @@ export function restartsAfter({ restart, deploy }: Service, code: number): boole
   const policy = deploy?.restart_policy === undefined ? (restart ?? 'no') : (deploy.restart_policy.condition ?? 'any');
   return policy.startsWith('on-failure') ? code !== 0 : policy !== 'no' && policy !== 'none';
 }
+
+/** Returns undefined if the policy has no limit. */
+export const restartLimitOf = ({ restart, deploy }: Service): number | undefined =>
+  Number(deploy?.restart_policy?.max_attempts ?? restart?.split(':')[1]) || undefined;
 
 /** Describes a service whose image is unknown, so that only its variables can be read. */
 export const serverOfService = ({ environment = {} }: Service): ServerContainer => ({

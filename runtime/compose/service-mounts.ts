@@ -1,5 +1,5 @@
 /** Translates the volumes, secrets, and configs of a stack into mounts, and finds those that containers share. */
-import { readdirSync } from 'node:fs';
+import { readdirSync, type Stats } from 'node:fs';
 import { posix } from 'node:path';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import type { ContainerMount, ImageFolder, Ownership } from '../../harness/systems/container-settings.ts';
@@ -36,13 +36,18 @@ function originsOf(volume: string, project: Project, images: StackImages): reado
   });
 }
 
+/** The simulator gives up root's right to enter the folders of other users. */
+const isOpenToSimulator = ({ uid, gid, mode }: Stats): boolean =>
+  process.geteuid?.() !== 0 || uid === 0 || (mode & (gid === 0 ? 0o010 : 0o001)) !== 0;
+
 /** A folder that is missing, empty, or unreadable usually holds a server's data, so it is treated as a volume. */
 function bindOf(mount: Mount): ContainerMount {
   const source = sourceOf(mount);
   const stats = statOf(source);
   const place = { target: targetOf(mount.target), isReadOnly: mount.read_only === true };
   if (stats?.isCharacterDevice()) return { kind: 'bind', source, ...place };
-  const hasFiles = stats?.isFile() || orUndefined(() => readdirSync(source))?.length;
+  const hasFiles =
+    stats?.isFile() || (stats && isOpenToSimulator(stats) && orUndefined(() => readdirSync(source))?.length);
   return {
     ...(hasFiles ? { kind: 'bind', source } : { kind: 'volume', origins: [], isUnrestricted: true }),
     ...place,
@@ -78,7 +83,7 @@ function memoryMountOf(text: string): ContainerMount {
     ...(gid && { group: Number(gid) }),
     ...(mode && { mode: modeOf(mode) }),
   };
-  return { kind: 'memory', target: targetOf(path), ownership };
+  return { kind: 'memory', target: targetOf(path), ownership, isReadOnly: options.split(',').includes('ro') };
 }
 
 /** As in Compose, the owner and the mode apply only if the content does not come from a file. */
@@ -126,7 +131,8 @@ export function mountsOf(stack: Stack, images: StackImages): ReadonlyMap<string,
     mounts: declaredMountsOf(container, stack, images),
   }));
   const all = declared.flatMap(({ mounts }) => mounts);
-  const serverData = declared.flatMap(({ name, mounts }) =>
+  const servers = declared.filter(({ isCalled, service }) => !isCalled && !service.build && !service.depends_on);
+  const serverData = servers.flatMap(({ name, mounts }) =>
     mounts.filter(({ target }) => images[name]!.config.volumes.some((path) => targetOf(path) === target)),
   );
   const isServerData = (mount: ContainerMount): boolean => serverData.includes(mount);

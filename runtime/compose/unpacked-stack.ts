@@ -46,13 +46,15 @@ export function standsAlone({ databases = new Map() }: Stack, { id, service }: S
 function withCachedStart(plan: ContainerPlan, stack: Stack, container: StackContainer): ContainerPlan {
   const database = stack.databases?.get(container.id);
   if (database === undefined || !descriptorOfKind(database).isSql || !standsAlone(stack, container)) return plan;
-  const { mounts, image } = plan.container!;
+  const { mounts, image, hostName = container.id } = plan.container!;
   const keepsDataElsewhere = mounts.some(
     ({ kind, target, sharedAs }) =>
       (kind === 'volume' ? sharedAs !== undefined : image.config.volumes.includes(target)) ||
       plan.volumes?.some((folder) => target.startsWith(`${folder}/`)),
   );
-  return keepsDataElsewhere ? plan : { ...plan, container: { ...plan.container!, firstStartPort: database.port } };
+  return keepsDataElsewhere
+    ? plan
+    : { ...plan, container: { ...plan.container!, hostName, firstStartPort: database.port } };
 }
 
 export function withStackImages(system: StackSystem, images: StackImages, isRaceSearch: boolean): StackSystem {

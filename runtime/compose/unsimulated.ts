@@ -58,3 +58,16 @@ export const unsimulatedSettingsOf = (project: Project): readonly string[] => [
   ...missingFilesOf(project, 'secrets'),
   ...missingFilesOf(project, 'configs'),
 ];
+
+/** These ineffective fields can change what a program does under faults. */
+const notableFields = ['dns_search', 'mem_limit', 'pids_limit', 'sysctls', 'ulimits'];
+
+/** Returns a sentence if the stack has any of those, or a volume in memory. */
+export function describeIgnoredSettings({ services, volumes = {} }: Project): string | undefined {
+  const fields = Object.entries(services).flatMap(([name, service]) =>
+    notableFields.filter((field) => field in service).map((field) => `${field} of ${name}`),
+  );
+  const inMemory = Object.keys(volumes).filter((name) => volumes[name]?.driver_opts?.type === 'tmpfs');
+  const all = [...fields, ...inMemory.map((name) => `the type of the volume ${name}`)];
+  return all.length === 0 ? undefined : `The simulator ignores these settings: ${all.join(', ')}.`;
+}

@@ -304,8 +304,8 @@ export class Kernel implements Channel {
 
   #reportPaths(payload: Buffer): void {
     for (const entry of new Set(payload.toString().split('\0'))) {
-      const realPath = this.root.realPathOf(entry.slice(1));
-      if (realPath !== undefined) this.#onPath?.(realPath, pathUses[Number(entry[0])] as PathUse);
+      for (const realPath of this.root.realPathsOf(entry.slice(1)))
+        this.#onPath?.(realPath, pathUses[Number(entry[0])] as PathUse);
     }
   }
 

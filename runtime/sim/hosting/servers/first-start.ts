@@ -14,8 +14,8 @@ const pollMs = 100;
 /** A server may not handle signals yet when it opens its port. */
 const stopDelayMs = 1000;
 
-/** A second start does not depend on the files in these. */
-const transientFolders = ['/tmp', '/var/tmp', '/run', '/var/run', '/var/log', '/var/cache'];
+/** A second start does not depend on logs, histories, and the files with which processes find each other. */
+const transientFile = /(?:\.(?:log|err|pid|lock)|_history)$/;
 
 function signalNumberOf(name = 'SIGTERM'): number {
   const signals: Readonly<Record<string, number>> = constants.signals;
@@ -37,7 +37,7 @@ export async function runFirstStart(disk: NativeDisk, plan: ContainerPlan, port:
   sandbox.deliverSignal(signalNumberOf(plan.container?.image.config.stopSignal));
   const code = await withTimeout(initializeTimeoutMs, () => sandbox.wait()).catch(() => undefined);
 
-  const folders = [...(plan.volumes ?? []), ...transientFolders];
+  const isKept = (path: string): boolean => (plan.volumes ?? []).some((folder) => isAtOrBelow(path, folder));
   const changed = [...disk.fileVersions()].filter(([path, version]) => before.get(path) !== version);
-  return code === 0 && changed.every(([path]) => folders.some((folder) => isAtOrBelow(path, folder)));
+  return code === 0 && changed.every(([path]) => isKept(path) || transientFile.test(path));
 }

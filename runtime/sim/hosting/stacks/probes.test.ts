@@ -25,13 +25,12 @@ const variable = ['image.rename-folder'];
 
 async function answersOf(runtime) {
   const compose = await copyProbeStack(folderWith({}));
-  const store = folderWith({});
-  await run({
+  const { results } = await run({
     target: defineStack({ name: 'probes', compose, service: probeServices.map((name) => `${name}:8000`) }),
     workload: defineScenario('nothing', async () => {}),
-    ...{ runtime, seed: 1, store, report: false },
+    ...{ runtime, seed: 1, store: folderWith({}), report: false },
   });
-  return probeServices.map((service) => answersIn(logOf(store, service)));
+  return probeServices.map((service) => answersIn(logOf(results, service)));
 }
 
 test.runIf(canSimulateImages(...images) && whyNoDocker === undefined)(

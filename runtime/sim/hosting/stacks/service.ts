@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LogTail, quoteLog } from '../../../../harness/diagnostics/log-tail.ts';
 import type { Observer } from '../../../cluster/observer.ts';
 import { healthCheckOf } from '../../../compose/health-check.ts';
-import { restartsAfter } from '../../../compose/project.ts';
+import { restartLimitOf, restartsAfter } from '../../../compose/project.ts';
 import type { Stack, StackContainer } from '../../../compose/stack.ts';
 import { standsAlone } from '../../../compose/unpacked-stack.ts';
 import { openPortsOf } from '../servers/port-hints.ts';
@@ -18,8 +18,8 @@ const databaseDelayMs = 200;
 
 const restartAfterMs = 1000;
 
-/** A container that has started this often is not waited for any longer. */
-const startsMax = 30;
+/** A container that has been restarted this often is not waited for any longer. */
+const restartsMax = 30;
 
 export class SimulatedService {
   readonly id: string;
@@ -47,7 +47,7 @@ export class SimulatedService {
   }
 
   get keepsExiting(): boolean {
-    return this.starts >= startsMax;
+    return this.starts > (restartLimitOf(this.container.service) ?? restartsMax);
   }
 
   /** The exit code, if the container has ended for good. */

@@ -1,10 +1,12 @@
 /** Hosts the services of a Compose stack on simulated machines. */
+
 import type { Test } from '../../../../harness/spec/resolved-test.ts';
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
 import type { Observer } from '../../../cluster/observer.ts';
 import { describeVoidstar, SdkOutput, voidstarPath } from '../../../compose/sdk-output.ts';
 import { describeFixedAddresses, hostNamesOf, type Stack, type StackSystem } from '../../../compose/stack.ts';
 import { type StackHost, StackNodes } from '../../../compose/stack-nodes.ts';
+import { describeIgnoredSettings } from '../../../compose/unsimulated.ts';
 import type { ClusterParts } from '../../../pods/hosting.ts';
 import type { PodNode } from '../../../pods/node.ts';
 import type { SystemSandbox } from '../../../servers/system-node.ts';
@@ -80,6 +82,8 @@ export class SimulatedStackNodes extends StackNodes {
     this.#isTrial = test.spec.trial !== undefined;
     const fixed = describeFixedAddresses(system.resolved);
     if (fixed !== undefined) host.remarks.push(`ftest is ${fixed}.`);
+    const ignored = describeIgnoredSettings(system.resolved.project);
+    if (ignored !== undefined) host.remarks.push(ignored);
   }
 
   override async create(parts: ClusterParts): Promise<readonly PodNode[]> {

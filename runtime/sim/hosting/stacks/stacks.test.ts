@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { chmodSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { expectValid } from '../../../../dev/testing/verdicts.ts';
@@ -15,6 +15,7 @@ describe.runIf(canSimulateImages('musl'))('a simulated container', () => {
     const folder = folderWith({ 'mounted/a': 'original', 'mounted/b': '', single: 'original', hidden: 'hidden' });
     symlinkSync(join(folder, 'hidden'), join(folder, 'mounted/absolute'));
     symlinkSync('../hidden', join(folder, 'mounted/relative'));
+    chmodSync(join(folder, 'mounted/a'), 0o444);
     const services = { app: shellService({ volumes: ['./mounted:/mounted', './single:/single'] }) };
     const steps = async ({ sh }) => {
       const roots = ['', '/..', '/proc/self/root', '/proc/1/root'].map((root) => `${root}${folder}/hidden`);
@@ -55,6 +56,11 @@ describe.runIf(canSimulateImages('musl'))('a simulated container', () => {
       },
     ));
 
+  test('may change its root to the one that it has', () =>
+    passes({ services: { app: shellService() } }, async ({ sh }) =>
+      assert.equal(await sh('app', 'chroot / pwd'), '/'),
+    ));
+
   test('reaches a stand-in', () =>
     passes(
       { services: { app: shellService() } },
@@ -89,6 +95,11 @@ describe.runIf(canSimulateImages('musl'))('a simulated stack', () => {
       'service_healthy',
       shell('sleep 1d', { healthcheck: { test: 'echo busy; false', interval: '1s' } }),
       /unhealthy.*busy/,
+    ],
+    [
+      'service_completed_successfully',
+      shell('echo >> /n; exit $(wc -l < /n)', { restart: 'on-failure:2' }),
+      /code 3\./,
     ],
     ['service_healthy', shell('sleep 1d'), /first has no health check/],
   ])('names the dependency that fails %s', async (condition, first, message) => {
@@ -125,6 +136,14 @@ describe.runIf(canSimulateImages('musl'))('a simulated stack', () => {
       }
     };
     return passes({ services, volumes }, steps, options);
+  });
+
+  test('warns about settings and disk faults that have no effect', async () => {
+    const services = { app: shellService(sharing), backup: shell('sleep 1d', { ...sharing, mem_limit: '1g' }) };
+    const steps = ({ prepare, sh }) => prepare(() => sh('app', 'date > /files/a'));
+    const { results } = await runStack({ services, volumes }, steps, { nemesis: 'lose-unfsynced' });
+    expect(results.unmodelled).toMatchObject([{ node: 'app', feature: 'a disk fault in the shared mount /files' }]);
+    expect(results.warnings).toContain('The simulator ignores these settings: mem_limit of backup.');
   });
 
   test('names all settings that only Docker supports in one message', async () => {

@@ -60,7 +60,7 @@ export class Container {
     if (lstatOf(mountTable) === undefined) symlinkSync('/proc/mounts', mountTable);
     root.addMounts(mounts, machine.world.stateOf(storeEntriesOf));
     root.createFolder(root.resolve(this.#workingFolder));
-    machine.world.stateOf(sharedFilesOf).add(kernel, root);
+    machine.world.stateOf(sharedFilesOf).add(kernel, root, this.#disk.mirror !== undefined);
   }
 
   /** Called before each start of the container's command, once the plan's files are written. */

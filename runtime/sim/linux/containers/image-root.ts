@@ -2,9 +2,11 @@
  * The files of a container: an overlay of its image, and its mounts. Owners and modes are virtual (../supervisor/container/). A
  * file that this process creates belongs to root and has its real mode, unless `setOwners` says otherwise.
  */
-import { dirname, resolve } from 'node:path';
+
+import { dirname } from 'node:path';
 import { getSystemErrorName } from 'node:util';
 import { SpecError } from '../../../../harness/spec/spec.ts';
+import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import type { ContainerMount, Ownership } from '../../../../harness/systems/container-settings.ts';
 import type { UnpackedImage } from '../../../../harness/systems/unpacked-image.ts';
 import { memoryFolder } from '../../machine/files/simulated-disk.ts';
@@ -33,6 +35,9 @@ const temporaryMode = 0o1777;
 
 /** A file that is mounted by itself is copied into memory. */
 const boundFileBytesMax = 256e6;
+
+/** Whether the group may write to a checkout differs between machines. `initial_ownership` has the same rule. */
+const withoutUmask = (mode: number): number => mode & (mode & 0o002 ? 0o777 : 0o757);
 
 export interface FileStatus extends Ownership {
   /** The time of the last change on the machine's clock. If absent, it stays as it is. */
@@ -150,10 +155,13 @@ export class ImageRoot extends RootFolder {
     chmodSync(this.path + path, mode);
   }
 
-  realPathOf(path: string): string | undefined {
-    const normalized = resolve('/', path);
-    const placed = this.mountAt(normalized);
-    return placed?.mount.kind === 'bind' ? placed.mount.source + normalized.slice(placed.path.length) : undefined;
+  /** A symbolic link may lead into another mount. */
+  realPathsOf(path: string): readonly string[] {
+    return [false, true].flatMap((followsLast) => {
+      const resolved = orUndefined(() => this.resolve(path, followsLast)) ?? path;
+      const placed = this.mountAt(resolved);
+      return placed?.mount.kind === 'bind' ? placed.mount.source + resolved.slice(placed.path.length) : [];
+    });
   }
 
   placeOfProgram(path: string): string {
@@ -185,8 +193,15 @@ export class ImageRoot extends RootFolder {
   #createMountPoint(path: string, isFolder: boolean): void {
     const existing = lstatOf(this.path + path);
     if (existing === undefined) {
-      if (isFolder) this.createFolder(path);
-      else this.write(path, '');
+      try {
+        if (isFolder) this.createFolder(path);
+        else this.write(path, '');
+      } catch (error) {
+        if (!['EOVERFLOW', 'EACCES'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+        throw SpecError.unavailable(
+          `cannot create ${path} inside a bind mount that belongs to another user: create it in the mounted folder, or run ftest as that user`,
+        );
+      }
     } else if (existing.isDirectory() !== isFolder) {
       const [source, target] = isFolder ? ['a folder, or a path that does not exist,', 'file'] : ['a file', 'folder'];
       throw SpecError.invalidDefinition(`cannot mount ${source} on the ${target} ${path} of ${this.#image?.name}`);
@@ -219,7 +234,7 @@ export class ImageRoot extends RootFolder {
     const stats = statSync(realPath);
     // The machine has its own copy of each device that a stack may mount.
     if (stats.isCharacterDevice()) return realPath;
-    const ownership = { ...rootFolder, mode: stats.mode & 0o777, isUnrestricted: true };
+    const ownership = { ...rootFolder, mode: withoutUmask(stats.mode), isUnrestricted: true };
     if (stats.isDirectory()) {
       const hidden = isAtOrBelow(process.cwd(), realPath) ? store.all.filter((each) => isBelow(each, realPath)) : [];
       return this.#owned(this.#overlayOf(realPath, path, hidden), ownership);

@@ -97,10 +97,14 @@ class SharedFiles {
   /** The machines that have locked, mapped, bound, or connected to each file. */
   readonly #coordinators = new Map<string, Kernel>();
 
-  add(kernel: Kernel, root: ImageRoot): void {
+  add(kernel: Kernel, root: ImageRoot, hasDiskFaults: boolean): void {
     for (const placed of root.mounts)
       if (placed.mount.sharedAs !== undefined) this.#sharers.push({ kernel, root, placed });
-    kernel.onSharedUse = (use) => this.#handle(kernel, root, use);
+    kernel.onSharedUse = (use) => {
+      if (hasDiskFaults && use.offset !== undefined)
+        this.#noteUnmodelled(kernel, `a disk fault in the shared mount ${root.mountAt(use.path)?.path}`);
+      this.#handle(kernel, root, use);
+    };
   }
 
   #handle(kernel: Kernel, root: ImageRoot, use: SharedUse): void {
@@ -144,8 +148,11 @@ class SharedFiles {
     );
   }
 
-  #noteUnshared({ machine }: Kernel, subject: string): void {
-    const feature = `the effect on other containers of ${subject} in a shared volume`;
+  #noteUnshared(kernel: Kernel, subject: string): void {
+    this.#noteUnmodelled(kernel, `the effect on other containers of ${subject} in a shared volume`);
+  }
+
+  #noteUnmodelled({ machine }: Kernel, feature: string): void {
     machine.world.stateOf(unmodelledFeaturesOf).add({ node: machine.id, process: machine.id, feature });
   }
 }

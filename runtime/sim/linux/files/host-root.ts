@@ -82,10 +82,10 @@ export class HostRoot extends RootFolder {
     return path;
   }
 
-  realPathOf(path: string): string | undefined {
+  realPathsOf(path: string): readonly string[] {
     const realPath = path.replace(/^\/\.host(?=\/)/, '');
     const normalized = resolve('/', realPath);
-    return this.#isBlank(normalized) || this.#written.has(normalized) ? undefined : realPath;
+    return this.#isBlank(normalized) || this.#written.has(normalized) ? [] : [realPath];
   }
 
   /** Whether the path is in a blank folder below `limit`. */

@@ -64,8 +64,8 @@ export abstract class RootFolder {
   /** Creates or replaces a file, and the folders above it. */
   abstract write(path: string, content: string | Uint8Array, mode?: number): void;
 
-  /** Returns the real machine's path for an absolute path of this one, or undefined if the file is private. */
-  abstract realPathOf(path: string): string | undefined;
+  /** Returns the real machine's paths on which an absolute path of this one depends. A private file has none. */
+  abstract realPathsOf(path: string): readonly string[];
 
   /** Returns the path under which this process finds an installed program. */
   abstract placeOfProgram(path: string): string;

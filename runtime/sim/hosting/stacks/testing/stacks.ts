@@ -12,7 +12,7 @@ export const canSimulateImages = (...names) => canSimulate && hasCompose && name
 
 export const archivesOf = (...names) => Promise.all(names.map((name) => standInArchive(name)));
 
-export const logOf = (store, node) => readFileSync(join(store, 'latest/nodes', `${node}.log`), 'utf8');
+export const logOf = ({ store }, node) => readFileSync(join(store, 'nodes', `${node}.log`), 'utf8');
 
 /** Returns a service that runs a line of BusyBox's shell. */
 export const shell = (script, settings = {}) => ({

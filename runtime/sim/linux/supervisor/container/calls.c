@@ -8,6 +8,14 @@ static void forbid(struct thread *thread) {
   finish_call(thread, -EPERM);
 }
 
+/* Entry scripts change their user with `chroot --userspec=USER /`. Any other root is left to the simulator, which refuses it. */
+static void keep_root(struct thread *thread) {
+  char name[PATH_MAX];
+  read_operand(thread, (struct operand){NO_ARGUMENT, 0}, name);
+  if (!is_capable(&thread->credentials, CAP_SYS_CHROOT)) forbid(thread);
+  else if (strcmp(name, "/") == 0) finish_call(thread, 0);
+}
+
 /* These always stop. */
 static handler *const handlers[] = {
   [SYS_getuid] = handle_get_id,
@@ -61,6 +69,7 @@ static handler *const handlers[] = {
   [SYS_connect] = check_connect,
   [SYS_flock] = note_lock,
 
+  [SYS_chroot] = keep_root,
   [SYS_mount] = forbid,
   [SYS_umount2] = forbid,
   [SYS_pivot_root] = forbid,

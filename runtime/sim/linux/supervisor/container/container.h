@@ -49,6 +49,7 @@ bool is_read_only(const char *place);
 /* owners.c */
 uint32_t visible_number(const struct stat *status);
 handler handle_chmod, handle_chown;
+void allow_writing(const struct lookup *file);
 
 /* permissions.c */
 handler check_open, check_stat, check_access, check_execution, check_file_call, check_setxattr, check_bind, check_connect;

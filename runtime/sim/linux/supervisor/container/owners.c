@@ -1,7 +1,7 @@
 /* The virtual owners, modes, and inode numbers of files. */
 #include "container.h"
 
-enum { BLOCK_BYTES = 4096, SECTOR_BYTES = 512 };
+enum { BLOCK_BYTES = 4096, SECTOR_BYTES = 512, KEPT_FILES_MAX = 8192 };
 
 /* The real numbers differ between unpackings, so files get theirs in the order in which programs see them. */
 SAVED static uint32_t last_number = 1;
@@ -22,8 +22,9 @@ struct ownership initial_ownership(const struct stat *status) {
   struct ownership of_root = {.mode = status->st_mode & ALLPERMS};
   if (!has_real_origin(status)) return of_root;
   const struct owner_table *table = owner_table_of(status);
-  // The real owners of a bind mount would differ between machines.
+  // The real owners of a bind mount, and the umask of its checkout, would differ between machines.
   of_root.is_unrestricted = table == NULL;
+  if (table == NULL && !(of_root.mode & S_IWOTH)) of_root.mode &= ~S_IWGRP;
   if (table == NULL || table->count == 0) return of_root;
   uint64_t inode = status->st_ino % REAL_INODE_BIT;
   const struct owner_record *record = bsearch(&inode, table->records, table->count, sizeof *record, compare_with_record);
@@ -61,6 +62,12 @@ static void set_mode(const char *place, const struct stat *status, mode_t mode) 
   keep_inode_number(place, &changed);
 }
 
+/* The real mode of a file in a bind mount may refuse a write that the virtual user may make. */
+void allow_writing(const struct lookup *file) {
+  if (!file->exists || !S_ISREG(file->status.st_mode) || file->status.st_mode & S_IWUSR || private_inode(&file->status) == 0) return;
+  set_mode(file->place, &file->status, ownership_of(&file->status)->mode);
+}
+
 /* Gives a new file to the thread that has created it. */
 void adopt_file(const struct thread *thread, const char *place, const struct stat *status, const struct stat *folder) {
   struct ownership parent = *ownership_of(folder), *file = ownership_of(status);
@@ -75,11 +82,10 @@ void adopt_file(const struct thread *thread, const char *place, const struct sta
  * its owner, so the supervisor keeps it open.
  */
 void keep_inode_number(const char *place, const struct stat *status) {
-  static int kept[8192];
   static size_t count;
-  if (!S_ISREG(status->st_mode) || !has_real_origin(status) || ownership_of(status)->is_kept_open || count == COUNT(kept)) return;
+  if (!S_ISREG(status->st_mode) || !has_real_origin(status) || ownership_of(status)->is_kept_open || count == KEPT_FILES_MAX) return;
   ownership_of(status)->is_kept_open = true;
-  kept[count++] = open(place, O_PATH | O_CLOEXEC);
+  count += open(place, O_PATH | O_CLOEXEC) >= 0;
 }
 
 /* Finds the file of chmod(2) or chown(2). Returns false if that has decided the call. */

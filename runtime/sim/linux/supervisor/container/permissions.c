@@ -54,6 +54,7 @@ void check_open(struct thread *thread) {
   follow_name(thread, credentials, folder, name, follows_link(thread, call), &file);
   redirect_to_first_process(thread, call->file.path, file.place);
   if (thread->is_in_call) refuse_if(thread, open_error(credentials, &file, flags));
+  if (thread->is_in_call && flags & O_ACCMODE) allow_writing(&file);
 }
 
 /* Checks the path of a call that `path_call_of` describes. */
