@@ -45,7 +45,8 @@ static bool read_entries(const struct descriptor *folder) {
   for (const struct dirent *found; (found = readdir(stream)) != NULL;) {
     if (strcmp(found->d_name, ".ftest") == 0 && is_root_folder(&folder->status)) continue;
     if (entry_count == entry_capacity) entries = resize(entries, (entry_capacity = 2 * entry_capacity + 64) * sizeof *entries);
-    entries[entry_count++] = (struct entry){position_of(found->d_name), strdup(found->d_name)};
+    size_t size = strlen(found->d_name) + 1;
+    entries[entry_count++] = (struct entry){position_of(found->d_name), memcpy(resize(NULL, size), found->d_name, size)};
   }
   closedir(stream);
   if (entry_count > 0) qsort(entries, entry_count, sizeof *entries, compare_entries);
