@@ -1,7 +1,8 @@
 /** Looks at the folders of unpacked images, from which volumes get their first contents. */
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import type { ImageFolder, Ownership } from '../../../../harness/systems/container-settings.ts';
+import { readdirSync, readFileSync, statSync } from '../checkpoint/taped-files.ts';
 import { lstatOf, resolveBelow } from '../files/resolve-path.ts';
 
 export interface FoundFolder {

@@ -1,8 +1,9 @@
 /** Finds the file of the project that a container's source file is a copy of, so that a finding can quote its lines. */
-import { readFileSync } from 'node:fs';
+
 import { join } from 'node:path';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import type { ContainerSettings } from '../../../../harness/systems/container-settings.ts';
+import { readFileSync } from '../checkpoint/taped-files.ts';
 import { isAtOrBelow, resolveBelow } from '../files/resolve-path.ts';
 
 /** Returns a real path, or undefined if no file with a similar path has the same content. */
