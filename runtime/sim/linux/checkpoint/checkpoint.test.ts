@@ -74,6 +74,16 @@ describe.skipIf(!hasPython)('a checkpoint', () => {
     });
   });
 
+  test('keeps the delivery of SIGIO for pipes and sockets', async () => {
+    const command = withStates('io_signals');
+    const uninterrupted = await branch(command);
+    expect(uninterrupted.observed.io_signals).toBe("['write', 'SIGIO', 'write', 'SIGIO']");
+    await withImageFolder(async (imageFolder) => {
+      expect(await branch(command, { imageFolder })).toEqual(uninterrupted);
+      expect(await branch(command, { imageFolder, names: ['test', 'second'] })).toEqual(uninterrupted);
+    });
+  });
+
   test('keeps the numbers and the order of files in random trees', async () => {
     const command = withStates('trees');
     const restored = await withImageFolder((imageFolder) => branch(command, { imageFolder }));
@@ -140,8 +150,9 @@ print(json.dumps(hashlib.sha1(memory).hexdigest()))`;
   test.for([
     ['a descriptor that is being passed through a socket', 'passed_descriptor'],
     ['a Unix socket in the project folder', 'listeners', /move \S+ to \/tmp/],
-    ['a process that has asked for SIGIO', 'io_signals'],
-  ])('is refused for %s, and the machine then boots', async ([reason, state, remedy = '']) => {
+    ['a descriptor with F_NOTIFY or F_SETSIG', 'folder_notifications'],
+    ['a descriptor with F_NOTIFY or F_SETSIG', 'chosen_io_signal'],
+  ])('is refused for %s (%s), and the machine then boots', async ([reason, state, remedy = '']) => {
     const [command, project] = [withStates(state), folderWith({})];
     await withImageFolder(async (imageFolder) => {
       const refusals = new Map();

@@ -300,6 +300,34 @@ def passed_descriptor():
 
 def io_signals():
     received = []
+    signal.signal(signal.SIGIO, lambda number, _: received.append(signal.Signals(number).name))
+    channels = [os.pipe(), [end.detach() for end in socket.socketpair()]]
+    for reader, _ in channels:
+        fcntl.fcntl(reader, fcntl.F_SETOWN, os.getpid())
+        fcntl.fcntl(reader, fcntl.F_SETFL, os.O_ASYNC)
+    yield
+    for _, writer in channels:
+        received.append('write')
+        os.write(writer, b'x')
+        time.sleep(1)
+    yield received
+
+
+def chosen_io_signal():
+    received = []
+    signal.signal(signal.SIGUSR1, lambda number, _: received.append(number))
+    reader, writer = os.pipe()
+    fcntl.fcntl(reader, fcntl.F_SETOWN, os.getpid())
+    fcntl.fcntl(reader, fcntl.F_SETSIG, signal.SIGUSR1)
+    fcntl.fcntl(reader, fcntl.F_SETFL, os.O_ASYNC)
+    yield
+    os.write(writer, b'x')
+    time.sleep(1)
+    yield received
+
+
+def folder_notifications():
+    received = []
     signal.signal(signal.SIGIO, lambda number, _: received.append(number))
     fcntl.fcntl(os.open('.', os.O_RDONLY), fcntl.F_NOTIFY, fcntl.DN_CREATE)
     yield
