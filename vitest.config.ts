@@ -41,7 +41,10 @@ const clientPrograms = ['examples/examples.test.ts'];
 
 /** Tests that mostly wait for processes, containers, or browsers. All other tests are CPU-bound. */
 const processes = [
-  ...testsOf('runtime/{cluster,disk,os,pods,real,servers,stdio-cluster}', 'runtime/sim/{hosting,linux,machine,nodejs}'),
+  ...testsOf(
+    'runtime/{cluster,compose,disk,os,pods,real,servers,stdio-cluster}',
+    'runtime/sim/{hosting,linux,machine,nodejs}',
+  ),
   'runtime/*.test.ts',
   'reports/html/browser.test.ts',
   'engine/runs/replica-checks.test.ts',

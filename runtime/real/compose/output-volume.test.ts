@@ -4,6 +4,7 @@ import { mentioning } from '../../../dev/testing/error-with.ts';
 import { AssertionLog } from '../../../harness/results/assertions.ts';
 import { SdkOutput } from '../../compose/sdk-output.ts';
 import { eachFile, tarOf } from '../docker/tar.ts';
+import { foldersInVolume } from './output-volume.ts';
 
 const violation = '{"antithesis_assert":{"message":"m","assert_type":"always","hit":true,"condition":false}}\n';
 
@@ -19,7 +20,7 @@ async function outputAfter(file, change) {
     getArchive: async () =>
       Readable.from([await tarOf(Object.entries(files).map(([path, text]) => ({ path, content: Buffer.from(text) })))]),
   };
-  const output = new SdkOutput(holder, new AssertionLog(), () => 0);
+  const output = new SdkOutput(foldersInVolume(holder), new AssertionLog(), () => 0);
   await output.open('one', { node: 'tester', command: 't/finally_x' });
   files[`one/${file}`] = change(files[`one/${file}`]);
   await output.close('one');

@@ -2,12 +2,12 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { temporaryFolder } from '../../../cli/testing/ftest.ts';
-import { mentioning } from '../../../dev/testing/error-with.ts';
-import { maskSecrets } from '../../../harness/secrets/secrets.ts';
-import { describeMissingVariables, recordedVariables } from '../../../harness/systems/stack.ts';
-import { describeOutput, findCompose } from '../../compose/command.ts';
-import { readStack } from '../../compose/stack.ts';
+import { temporaryFolder } from '../../cli/testing/ftest.ts';
+import { mentioning } from '../../dev/testing/error-with.ts';
+import { maskSecrets } from '../../harness/secrets/secrets.ts';
+import { describeMissingVariables, recordedVariables } from '../../harness/systems/stack.ts';
+import { describeOutput, findCompose } from './command.ts';
+import { readStack } from './stack.ts';
 
 const root = temporaryFolder();
 const hasCompose = await findCompose().then(Boolean, () => false);
