@@ -97,8 +97,8 @@ describe('a system in containers', () => {
 
   test('rejects other runtimes, unsupported node counts, and invalid ports', async () => {
     const target = defineTarget(definition);
-    await expect(run({ target, runtime: 'sim' })).rejects.toThrow(
-      errorWith('unsupported', 'boxed', '--program-dir', '--runtime docker'),
+    await expect(run({ target, runtime: 'process' })).rejects.toThrow(
+      errorWith('unsupported', 'boxed', 'process', '--runtime docker or sim'),
     );
     await expect(run({ target, nodes: 4 })).rejects.toThrow(errorWith('unsupported', 'boxed', '3 nodes', 4));
     await expect(run({ target: { ...target, clientPorts: [0] } })).rejects.toThrow(

@@ -222,7 +222,7 @@ describe('the config file', () => {
     expect(runtimes).toMatchObject({
       raft: ['sim', 'process', 'docker', 'namespace'],
       lonely: ['sim', 'process', 'namespace'],
-      boxed: ['docker'],
+      boxed: ['docker', 'sim'],
     });
   });
 
@@ -302,7 +302,7 @@ describe('rejects', () => {
 
   test.each([
     ['lonley', rejection('unknown-name', '"lonley"', 'lonely?')],
-    ['boxed --runtime sim', rejection('unsupported', 'boxed', 'sim', '--runtime docker')],
+    ['boxed --runtime process', rejection('unsupported', 'boxed', 'process', '--runtime docker or sim')],
     ['boxed --nodes 4', rejection('unsupported', 'boxed', '3 nodes', 4)],
     ['lonely --bug stale', rejection('unknown-name', 'lonely', '"stale"')],
     ['lonely --workload bank', rejection('unsupported', 'bank', 'lonely', 'register')],

@@ -48,7 +48,7 @@ test.each([
   ['echo --target-option reads=no', rejection('unknown-name', 'echo', '--target-option reads=no')],
   ['raft --runtime docker --image a --dockerfile b', rejection('conflict', '--image', '--dockerfile')],
   ['raft --runtime docker --dockerfile no/Dockerfile', rejection('file-access', '--dockerfile', 'no/Dockerfile')],
-  ['cockroachdb --runtime sim', rejection('unsupported', 'cockroachdb', 'sim', '--runtime docker')],
+  ['cockroachdb --runtime process', rejection('unsupported', 'cockroachdb', 'process', '--runtime docker or sim')],
   ['etcd --target-option raeds=serializable', rejection('unknown-name', '"raeds"', 'reads?')],
   ['etcd --target-option reads=serialisable', rejection('unknown-name', '"serialisable"', 'serializable?')],
 ])('rejects ftest %s', async (line, expected) => {

@@ -34,7 +34,7 @@ test('common errors', async () => {
     'raft --kill primaries',
     'raft --time-limit soon',
     'raft --bug stale',
-    'cockroachdb --runtime sim',
+    'cockroachdb --runtime process',
     'minimize store/latest',
     'check missing.edn',
     'replay missing',

@@ -111,9 +111,9 @@ describe('ftest explore', () => {
     }
   });
 
-  test('refuses the simulator for a target that cannot run there', async () => {
-    expect(await ftestHere(['explore', 'cockroachdb', '--runtime', 'sim'], { cwd })).toMatchObject(
-      rejection('unsupported', 'cockroachdb', 'simulator'),
+  test('refuses a runtime in which the target cannot run', async () => {
+    expect(await ftestHere(['explore', 'cockroachdb', '--runtime', 'process'], { cwd })).toMatchObject(
+      rejection('unsupported', 'cockroachdb', 'process', '--runtime docker or sim'),
     );
   });
 });

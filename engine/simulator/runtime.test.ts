@@ -182,10 +182,12 @@ test('the watchdog ends an endless loop', async () => {
   expect({ code, stderr }).toEqual({ code: 254, stderr: mentioning('without returning to the event loop') });
 });
 
-test.each([
-  ['cockroachdb --runtime sim', '--program-dir'],
-  [`${short} --nemesis any-order`, 'state machines'],
-])('ftest %s is refused', async (line, words) => {
-  const ended = await ftestHere(line.split(' '), { cwd: shared });
-  expect(ended).toMatchObject({ code: 254, errorCode: 'unsupported', stderr: mentioning(words) });
+test('a target with an image is accepted, and the simulator looks for the image', async () => {
+  const ended = await ftestHere('cockroachdb --runtime sim --image ./missing.tar'.split(' '), { cwd: shared });
+  expect(ended).toMatchObject({ code: 254, stderr: mentioning('cannot load the image', 'missing.tar') });
+});
+
+test('the nemesis any-order is refused', async () => {
+  const ended = await ftestHere(`${short} --nemesis any-order`.split(' '), { cwd: shared });
+  expect(ended).toMatchObject({ code: 254, errorCode: 'unsupported', stderr: mentioning('state machines') });
 });
