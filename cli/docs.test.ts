@@ -40,7 +40,7 @@ const blocksIn = (page, language) => codeBlocks(page).filter((block) => block.la
 
 /** docker-docs.test.ts runs late-store. */
 const needsServers = (words) =>
-  words.some((word) => ['docker', 'namespace', 'late-store', '--compose'].includes(word)) ||
+  words.some((word) => ['docker', 'namespace', 'late-store', '--compose', '--image'].includes(word)) ||
   realSystems.has(words[words[0] === 'explore' ? 1 : 0]);
 
 const isRunnable = ({ language, text }) =>
@@ -113,8 +113,10 @@ test('every command that runs a built-in target is accepted, even if its server 
   );
   expect(runs.length).toBeGreaterThan(50);
   for (const [target, ...options] of runs) {
-    // The folder of a release need not exist either.
-    const words = options.filter((word, i) => ![word, options[i - 1]].includes('--program-dir'));
+    // The folder of a release need not exist either, and an image must not be pulled.
+    const words = options.filter(
+      (word, i) => ![word, options[i - 1]].some((each) => /^--(?:program-dir|image)$/.test(each)),
+    );
     const spec = await specOfCommand(target, ...words);
     expect(() => resolveTest(spec, registry), `${target} ${options.join(' ')}`).not.toThrow();
   }

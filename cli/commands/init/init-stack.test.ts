@@ -38,7 +38,10 @@ describe.skipIf(!hasCompose)('in a folder with a Compose file', () => {
     const { cwd, read, steps } = project({ '.gitignore': '*.pyc' });
     const args =
       '--compose docker-compose.yml --service web --client ./client.py --workload register --nemesis partition,kill';
-    expect(await ftestHere(['init'], { cwd })).toMatchObject({ code: 0, stdout: mentioning(`ftest ${args}\n`) });
+    expect(await ftestHere(['init'], { cwd })).toMatchObject({
+      code: 0,
+      stdout: mentioning(`ftest ${args}\n`, 'ftest races --compose docker-compose.yml --service web '),
+    });
     expect(statSync(join(cwd, 'client.py')).mode & 0o100).toBe(0o100);
     expect(read('.gitignore')).toBe('*.pyc\n/store/\n');
     expect(steps().at(-2).with.run).toContain(args);

@@ -38,6 +38,16 @@ export function findComposeFiles(): string | undefined {
   return file !== undefined && findWithSuffix('.override') !== undefined ? '.' : file;
 }
 
+function simulationOffer(compose: string, service: string): string {
+  const stack = ['--compose', compose, '--service', service].map(shellWord).join(' ');
+  return [
+    "On Linux, the simulator can run the stack's own images, and repeat each run exactly.",
+    "These commands need only a browser's recording, or a test that calls $FTEST_URL:",
+    `  ${asTyped(`ftest races ${stack} --har FILE`)}`,
+    `  ${asTyped(`ftest explore ${stack} --runtime sim --test COMMAND`)}`,
+  ].join('\n');
+}
+
 /** A project's package.json may exist only to install ftest, so it is the weakest evidence. */
 function projectLanguage(): Language {
   if (existsSync('go.mod')) return 'go';
@@ -136,6 +146,7 @@ export async function initStack(options: Options<'init'>, streams: Streams | und
     ...(defaults.length === 0 ? [] : [`Defaults used:\n${defaults.join('\n')}`]),
     `Next, adapt ${client} to the API of ${service} and run:\n${build ? `  ${build}\n` : ''}  ${asTyped(`ftest ${args}`)}`,
     `For a quick first run, omit --nemesis and add --time-limit 10 --settle 2.`,
+    simulationOffer(compose, service),
     `The client supports --workload register for a key-value store, and --workload tasks for a queue.\n${asTyped('ftest list workloads')} shows the others. Change --workload in the workflow too.`,
     ...(stack.hasPostgres && audit === undefined
       ? ['To check rules in PostgreSQL, add --audit FILE. See docs/guides/rules.md in the ftest package.']

@@ -41,7 +41,7 @@ export async function initCommand(options: Options<'init'>): Promise<ExitCode> {
   if (kind === 'stack') {
     if (options.kind === undefined && project?.start && project.hasSupportedDatabase)
       process.stderr.write(
-        `Using the Compose file. To simulate the ${project.language.name} application and find its races instead, pass --kind app.\n`,
+        `Using the Compose file. To simulate the ${project.language.name} application from its source and harvest its tests instead, pass --kind app.\n`,
       );
     process.stdout.write(await initStack(options, prompts ? streams : undefined));
     return exitCodes.valid;

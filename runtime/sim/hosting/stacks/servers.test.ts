@@ -58,7 +58,8 @@ describe.runIf(canSimulateImages('musl', 'glibc', ...allImages))('images of serv
     });
     const imageArchive = await archivesOf(...images);
     const { results } = await run({ target, config: shopConfig, workload, audit, imageArchive, ...common() });
-    expect(results.checkers).toMatchObject({ scenario: { valid: true }, audit: { valid: false } });
+    expect(results).toMatchObject({ valid: false, checkers: { scenario: { valid: true } } });
+    expect(results.headline.line).toContain('the till is empty');
   });
 
   test("a database's first start is reused until a file that it has read changes", async () => {
@@ -105,7 +106,9 @@ describe.runIf(canSimulateImages('musl', 'glibc', ...allImages))('images of serv
   test('an upgrade replaces the image, and keeps the volume', async () => {
     const [image, next] = await archivesOf('glibc', 'musl');
     const options = { image, upgradeTo: `image=${next}`, nemesis: 'upgrade', nodes: 1, ...common() };
-    expectValid((await run({ target, workload: expecting(/^0\n[1-9]/, 'upgrade n1'), ...options })).results);
+    expectValid(
+      (await run({ target, workload: expecting(/^0\n[1-9]/, `upgrade n1 to image=${next}`), ...options })).results,
+    );
   });
 
   test('a replay names an image that has changed', async () => {
