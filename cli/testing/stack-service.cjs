@@ -29,9 +29,9 @@ const serve = (answer) =>
 
 /** The test's own listener on the gateway stands for a real database that a .env file names. */
 function connectOutside() {
-    const hex = /\t00000000\t(\w{8})\t/.exec(fs.readFileSync('/proc/net/route', 'utf8'))[1];
-    const socket = net.connect(OUTSIDE, Buffer.from(hex, 'hex').reverse().join('.'), () => socket.destroy());
-    socket.on('error', () => {});
+  const hex = /\t00000000\t(\w{8})\t/.exec(fs.readFileSync('/proc/net/route', 'utf8'))[1];
+  const socket = net.connect(OUTSIDE, Buffer.from(hex, 'hex').reverse().join('.'), () => socket.destroy());
+  socket.on('error', () => {});
 }
 
 const roles = {

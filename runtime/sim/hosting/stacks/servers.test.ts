@@ -25,6 +25,13 @@ describe.runIf(canSimulateImages('musl', 'glibc', ...allImages))('images of serv
     },
   );
 
+  test('a JVM serves a workload', async () => {
+    const [image] = await archivesOf('zookeeper');
+    expectValid(
+      (await run({ target: 'zookeeper', image, nodes: 1, rate: 20, timeLimitMs: 2000, ...common() })).results,
+    );
+  });
+
   test('races explains a race between replicas behind a proxy', async () => {
     vi.stubEnv('BUG', '1');
     onTestFinished(vi.unstubAllEnvs);
