@@ -44,6 +44,11 @@ export class ImageFinder {
     }
     if (missing.length === 0) return images;
 
+    const builtAnyway = missing.filter((service) => project.services[service]!.build !== undefined).map(nameOf);
+    if (this.#archives.length > 0 && builtAnyway.length > 0)
+      this.announce(
+        `no archive has ${builtAnyway.join(', ')}; check that the project had the same name when it was saved\n`,
+      );
     await this.#connect(missing.map(nameOf));
     const { buildLastingImages } = await import('../../runtime/real/compose/stack-images.ts');
     const builds = Object.entries(project.services).map(([name, { build }]) => [name, build]);

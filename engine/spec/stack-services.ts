@@ -7,6 +7,8 @@ import { declaredPorts, type Service } from '../../runtime/compose/project.ts';
 export interface StackServices {
   /** The services that keep running. The most likely entry point of the application comes first. */
   readonly names: readonly string[];
+  /** The service that gets the requests of a test by default. */
+  readonly front: string | undefined;
   readonly hasPostgres: boolean;
   /** Throws a SpecError unless clients can call these services, each given as `name` or `name:port`. */
   check(calledServices: readonly string[]): void;
@@ -17,7 +19,7 @@ const backingPorts = [1433, 2181, 2379, 3306, 4222, 5432, 5672, 6379, 9042, 9092
 
 /** Throws a SpecError if the Compose files are missing or invalid. */
 export async function readStackServices(compose: readonly string[]): Promise<StackServices> {
-  const { containersOf, readStack } = await import('../../runtime/compose/stack.ts');
+  const { containersOf, frontServiceOf, readStack } = await import('../../runtime/compose/stack.ts');
   const { project } = await readStack({ compose });
   const nodes = containersOf(project, [], undefined, []).filter(({ isNode }) => isNode);
   const ports = new Map<string, readonly number[]>();
@@ -30,6 +32,7 @@ export async function readStackServices(compose: readonly string[]): Promise<Sta
   };
   return {
     names: [...ports.keys()].sort((a, b) => rank(b) - rank(a)),
+    front: frontServiceOf(project),
     hasPostgres: [...ports.values()].some((known) => known.includes(5432)),
     check(calledServices) {
       const problems = calledServices

@@ -125,7 +125,7 @@ export const gapKinds = {
   },
   'one-worker': {
     reason: 'the target has only one worker for these jobs, so no second one raced them or took them over',
-    remedy: 'If production has several, give the role two nodes.',
+    remedy: 'If production has several, give the role two nodes, or the service two replicas.',
   },
   'constant-jobs': {
     reason: 'these jobs change data in every run, so they were neither crashed nor paused',

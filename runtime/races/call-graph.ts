@@ -1,9 +1,16 @@
 /** The calls between an application's own nodes. They show which nodes work for a request, as behind a reverse proxy. */
 
 import { getOrInsert } from '../../checkers/group-by.ts';
-import { scenarioSender } from '../../harness/scenarios/hold.ts';
-import type { GatedRequest } from '../holds/gates.ts';
+import type { Link } from '../../harness/spec/fault.ts';
+import type { ContainerPlan, ContainerSystem } from '../../harness/systems/container-system.ts';
+import { plansOf } from '../../harness/systems/validate-target.ts';
 import type { TrialSetting } from './setting.ts';
+
+/** Apache is missing, because it often runs the application itself. */
+const proxyProgram = /(?:^|\/)(?:caddy|envoy|haproxy|nginx|traefik)$/;
+
+const runsProxy = ({ entrypoint, command, container }: ContainerPlan): boolean =>
+  [entrypoint, command, container?.image.config.command].some((words) => proxyProgram.test(words?.[0] ?? ''));
 
 export class CallGraph {
   /** The nodes to which a proxy passes the test's requests. */
@@ -13,8 +20,7 @@ export class CallGraph {
   readonly #innerNodes: ReadonlySet<string>;
   readonly #callees = new Map<string, Set<string>>();
   readonly #called = new Set<string>();
-  /** The node, method, and path of each request of the test that has reached a node. */
-  readonly #received = new Set<string>();
+  readonly #proxies: readonly string[];
 
   constructor(setting: TrialSetting) {
     this.#setting = setting;
@@ -22,6 +28,8 @@ export class CallGraph {
       setting.nodes.some(({ node, url, standIn }) => node === id && (url ?? standIn) !== undefined);
     const inner = setting.test.roles?.flatMap(({ nodes, hasClients }) => (hasClients ? [] : nodes));
     this.#innerNodes = new Set(inner?.filter((id) => !isService(id)));
+    const plans = this.#innerNodes.size === 0 ? [] : plansOf(setting.test.system as ContainerSystem, setting.test.spec);
+    this.#proxies = [...plans].flatMap(([id, plan]) => (runsProxy(plan) ? id : []));
   }
 
   get backends(): readonly string[] {
@@ -29,12 +37,9 @@ export class CallGraph {
   }
 
   /** Returns whether the call only passes on a request of the test. */
-  add({ from, to, decoded }: GatedRequest): boolean {
+  add({ from, to }: Link): boolean {
     this.#link(from, to);
-    if (decoded?.protocol !== 'http') return false;
-    const keyAt = (node: string): string => `${node} ${decoded.method} ${decoded.path}`;
-    const isPassedOn = this.#innerNodes.has(to) && this.#received.has(keyAt(from));
-    if (isPassedOn || from === scenarioSender) this.#received.add(keyAt(to));
+    const isPassedOn = this.#proxies.includes(from) && this.#innerNodes.has(to);
     if (isPassedOn) this.#backends.add(to);
     return isPassedOn;
   }

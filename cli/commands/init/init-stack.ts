@@ -146,7 +146,7 @@ export async function initStack(options: Options<'init'>, streams: Streams | und
     ...(defaults.length === 0 ? [] : [`Defaults used:\n${defaults.join('\n')}`]),
     `Next, adapt ${client} to the API of ${service} and run:\n${build ? `  ${build}\n` : ''}  ${asTyped(`ftest ${args}`)}`,
     `For a quick first run, omit --nemesis and add --time-limit 10 --settle 2.`,
-    simulationOffer(compose, service),
+    simulationOffer(compose, options.service?.join(',') ?? stack.front ?? service),
     `The client supports --workload register for a key-value store, and --workload tasks for a queue.\n${asTyped('ftest list workloads')} shows the others. Change --workload in the workflow too.`,
     ...(stack.hasPostgres && audit === undefined
       ? ['To check rules in PostgreSQL, add --audit FILE. See docs/guides/rules.md in the ftest package.']

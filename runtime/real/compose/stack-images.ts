@@ -45,10 +45,14 @@ export async function buildLastingImages(
   announce: StackOptions['announce'],
 ): Promise<(service: string) => string> {
   const labels = { [runLabel]: key };
-  const tagOf = (service: string): string => imageOf(project, service, labels);
-  const built = Object.keys(project.services).filter(
-    (name) => project.services[name]!.build !== undefined && services.map(tagOf).includes(tagOf(name)),
-  );
+  const builders = Object.keys(project.services).filter((name) => project.services[name]!.build !== undefined);
+  const ownTagOf = (service: string): string => imageOf(project, service, labels);
+  const recipeOf = (name: string): string =>
+    JSON.stringify([project.services[name]!.build, project.services[name]!.platform]);
+  // Concurrent builds of one recipe would get different digests.
+  const tagOf = (service: string): string =>
+    ownTagOf(builders.find((name) => recipeOf(name) === recipeOf(service)) ?? service);
+  const built = builders.filter((name) => services.map(tagOf).includes(ownTagOf(name)));
   if (built.length > 0) {
     const { signal } = new AbortController();
     const building = runCompose(

@@ -28,7 +28,7 @@ describe.runIf(canSimulateImages('musl', 'glibc', ...allImages))('images of serv
   test('a JVM serves a workload', async () => {
     const [image] = await archivesOf('zookeeper');
     expectValid(
-      (await run({ target: 'zookeeper', image, nodes: 1, rate: 20, timeLimitMs: 2000, ...common() })).results,
+      (await run({ target: 'zookeeper', image, nodes: 3, rate: 20, timeLimitMs: 2000, ...common() })).results,
     );
   });
 
@@ -44,6 +44,7 @@ describe.runIf(canSimulateImages('musl', 'glibc', ...allImages))('images of serv
       ...options,
     });
     expect(findings).toMatchObject([{ places: ['tills.total'], cause: { isConfirmed: true } }]);
+    expect(findings[0].steps.filter(({ kind, node }) => kind === 'statement' && node === 'proxy')).toEqual([]);
     expect(Object.keys(images)).toHaveLength(imageArchive.length);
   });
 
