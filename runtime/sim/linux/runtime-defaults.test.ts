@@ -7,8 +7,15 @@ import { NativeProgram } from './program.ts';
 import { withRuntimeDefaults } from './runtime-defaults.ts';
 import { hasPython, hasSupervisor, onMachines, python } from './testing/machines.ts';
 
-const settingsOf = ([file, ...args], env = {}) =>
-  withRuntimeDefaults({ file, args, cwd: '/', env }, { write() {} })[1].join(' ');
+function settingsOf([file, ...args], env = {}) {
+  const recorded = new Map();
+  const root = { write() {}, placeOfProgram: (path) => path };
+  withRuntimeDefaults(
+    { file, args, cwd: '/', env },
+    { root, machine: { id: 'n1', world: { stateOf: () => recorded } } },
+  );
+  return recorded.get('n1')?.join(' ') ?? '';
+}
 
 test.each([
   [['/opt/java', '-jar', 'app.jar'], {}, /TieredStopAtLevel.*UseSerialGC/],
