@@ -41,7 +41,8 @@ function diskRefusal(system: ContainerSystem): string | undefined {
 export function refusalOf(fault: FaultName, kernel: Kernel, system: TestedSystem | undefined): string | undefined {
   const server = system?.kind === 'server' ? system : undefined;
   if (server?.stack !== undefined && (diskFaults.has(fault) || isClockFault(fault) || fault === 'upgrade')) {
-    return "a stack's clocks, disks, and images belong to Compose; define the target with defineTarget instead";
+    const remedy = fault === 'upgrade' ? 'define the target with defineTarget instead' : 'use --runtime sim';
+    return `a stack's clocks, disks, and images belong to Compose; ${remedy}`;
   }
   if (server !== undefined && diskFaults.has(fault)) return diskRefusal(server);
   const refusal = server === undefined ? connectionRefusals[fault] : thirdPartyRefusal(fault, kernel, server);
