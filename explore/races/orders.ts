@@ -11,6 +11,9 @@ import type { TestJob } from './jobs/test-jobs.ts';
 export const stages = ['first-writes', 'two-copies', 'other-statements', 'two-holds'] as const;
 export type Stage = (typeof stages)[number];
 
+/** The stages with the holds that show most races. */
+export const likelyStages: readonly Stage[] = ['first-writes', 'two-copies'];
+
 export interface StagedOrder extends RaceOrder {
   readonly stage: Stage;
   /** Set if other orders cover it unless the requests share a connection. */
@@ -19,13 +22,13 @@ export interface StagedOrder extends RaceOrder {
   readonly transaction?: number | undefined;
 }
 
-type Point = Statement & HoldPoint;
+export type Point = Statement & HoldPoint;
 
 /** A statement in a loop is held only in its first rounds. */
 const repeatsMax = 3;
 const likelyHeadStartsMax = 2;
 
-function pointsOf(statements: readonly Statement[]): readonly Point[] {
+export function pointsOf(statements: readonly Statement[]): readonly Point[] {
   const counts = new Map<string, number>();
   return statements
     .filter(({ isFromWorker }) => !isFromWorker)
@@ -122,8 +125,7 @@ export function postponedBehindLock(order: StagedOrder, locked: StagedOrder): St
     order.transaction === locked.transaction &&
     order.first === locked.first &&
     order.copies === locked.copies;
-  const isLikely = order.stage === 'first-writes' || order.stage === 'two-copies';
-  return isSameLock && isLikely ? { ...order, stage: 'other-statements' } : order;
+  return isSameLock && likelyStages.includes(order.stage) ? { ...order, stage: 'other-statements' } : order;
 }
 
 /** Returns the points at which a job can overtake its request. */

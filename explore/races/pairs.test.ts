@@ -63,6 +63,7 @@ test.each([
     prepare() {},
     rules: exactRules,
     statementsOf: () => statements,
+    courseOf: () => ({ asFirst: statements, asSecond: statements }),
     perform: () => run,
     inOrder: () => run,
   };

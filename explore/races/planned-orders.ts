@@ -3,6 +3,7 @@
 import { forms } from '../../harness/races/forms.ts';
 import type { HoldPoint } from '../../harness/races/results.ts';
 import type { Background } from '../../harness/races/trial.ts';
+import { withEquivalentsPostponed } from './equivalent-orders.ts';
 import {
   commitsOf,
   interruptionsOf,
@@ -39,14 +40,16 @@ async function interruptionOrders(
   return (points.length > 0 ? points : commitsOf(statements).slice(0, 1)).map((hold) => orderOf(hold));
 }
 
-async function interleavings({ form, expectsOnce }: Pair, serial: SerialRuns): Promise<readonly StagedOrder[]> {
+async function interleavings(pair: Pair, serial: SerialRuns): Promise<readonly StagedOrder[]> {
+  const { form, expectsOnce } = pair;
   const orders: StagedOrder[] = [];
   for (const first of form === 'pair' ? [0, 1] : [0]) {
     const { brokenRules } = await serial.inOrder([first, 1 - first]);
     if (brokenRules !== undefined || expectsOnce) orders.unshift({ ...orderOf(), first });
     orders.push(...ordersOf(first, await serial.statementsOf(first), await serial.statementsOf(1 - first)));
   }
-  return orders;
+  if (pair.first.job !== undefined || expectsOnce) return orders;
+  return withEquivalentsPostponed(orders, [await serial.courseOf(0), await serial.courseOf(1)]);
 }
 
 /** An order without a hold runs the two one after the other. */

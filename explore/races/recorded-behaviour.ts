@@ -3,6 +3,7 @@
 import { isWords } from '../../checkers/serial/generated-values.ts';
 import type { Change, Json } from '../../checkers/serial/outcome.ts';
 import { overlaps, resourcesOf } from '../../harness/races/access.ts';
+import { mayBeginJob } from '../../harness/races/jobs.ts';
 import type { Statement } from '../../harness/races/trial.ts';
 import type { TestRequest } from './test-requests.ts';
 import type { Run } from './trials.ts';
@@ -19,6 +20,14 @@ export function deviationOf({ reply, statements }: TestRequest, index: number, r
   if (status !== reply.status) return `got ${status ?? 'no reply'} instead of ${reply.status ?? 'none'}`;
   if (kind !== reply.kind) return kind === 'ok' ? 'succeeded instead of failing' : 'got an error in its reply';
   return recorded.length === 0 || overlaps(recorded, actual) ? undefined : 'no longer wrote';
+}
+
+/** Whether a request has used data with the same statements as in the recording, and has had the same status. */
+export function sendsRecordedStatements(recorded: TestRequest, index: number, run: Run): boolean {
+  const sitesOf = (statements: readonly Statement[]): string =>
+    JSON.stringify(statements.filter(mayBeginJob).map(({ site }) => site));
+  const actual = run.statements.filter(({ during }) => during === index);
+  return deviationOf(recorded, index, run) === undefined && sitesOf(actual) === sitesOf(recorded.statements);
 }
 
 const isState = (value: Json): boolean =>
@@ -40,6 +49,15 @@ export function takeSameCourse(runs: readonly [Run, Run], isCompared: (change: C
     ]),
   );
   return one === other;
+}
+
+/**
+ * Whether a run that sends a request twice has its recorded status and rows, and no rows of another form. A refusal of the copy must
+ * be compared with another run, because the recording does not have one.
+ */
+export function showsRecordedCourse({ reply, changes }: TestRequest, run: Run): boolean {
+  const [recorded, actual] = [changes, run.changes].map((some) => String([...new Set(some.map(outlineOf))].sort()));
+  return recorded === actual && run.replies.every((each) => each?.status === reply.status && each?.kind === reply.kind);
 }
 
 export const hasSameReplyKinds = (one: Run, other: Run): boolean =>

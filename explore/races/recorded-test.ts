@@ -28,6 +28,7 @@ export interface RecordedTest {
   /** One statement for each site that was sent outside a request. */
   readonly strayWork: readonly Statement[];
   readonly backendRoles: Recording['backendRoles'];
+  readonly directStatements: Recording['directStatements'];
   readonly readers: Recording['readers'];
   readonly rules: DataRules;
   readonly background: Background;
@@ -158,6 +159,7 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
     queues: [...new Set(statements.flatMap(({ queue }) => queue?.library ?? []))],
     strayWork,
     backendRoles: first.backendRoles,
+    directStatements: first.directStatements,
     readers: first.readers,
     rules,
     background: first.idle.background,

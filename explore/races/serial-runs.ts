@@ -13,10 +13,18 @@ import { writtenTablesOf } from '../../harness/races/statement-interior.ts';
 import type { Experiment, Script, SerialScript, Statement } from '../../harness/races/trial.ts';
 import { displayList } from '../../history/display.ts';
 import { noteBlindSpots } from './blind-spots.ts';
+import type { Course } from './equivalent-orders.ts';
 import { rulesFor } from './jobs/bookkeeping.ts';
 import { mayUseNewId } from './new-ids.ts';
 import type { Pair } from './pairs.ts';
-import { deviationOf, hasSameReplyKinds, takeSameCourse } from './recorded-behaviour.ts';
+import { recordedAnswersFor } from './recorded-answers.ts';
+import {
+  deviationOf,
+  hasSameReplyKinds,
+  sendsRecordedStatements,
+  showsRecordedCourse,
+  takeSameCourse,
+} from './recorded-behaviour.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import { needsColdRuns, tablesOf } from './test-requests.ts';
 import { type Boot, type Run, Untestable } from './trials.ts';
@@ -34,7 +42,7 @@ export const mayRefuseSignature = (reply: Reply | null | undefined): boolean =>
   signatureStatuses.includes(reply?.status ?? 0);
 
 /** The way in which the experiments of a pair get to their requests. */
-type Approach = Pick<Experiment, 'setUp' | 'second' | 'sequenceMove'>;
+type Approach = Pick<Experiment, 'answers' | 'setUp' | 'second' | 'sequenceMove'>;
 
 interface SerialRun {
   readonly run: Run;
@@ -138,6 +146,15 @@ export class SerialRuns {
       .map((statement) => withoutWritesTo(statement, touches));
   }
 
+  /** Needs no runs beyond those of `statementsOf`. */
+  async courseOf(index: number): Promise<Course> {
+    const sentAs = async (place: number): Promise<readonly Statement[]> => {
+      const order = this.#pair.form === 'pair' && index !== place ? [1, 0] : [0, 1];
+      return (await this.inOrder(order)).statements.filter(({ during }) => during === order[place]);
+    };
+    return { asFirst: await sentAs(0), asSecond: await sentAs(1) };
+  }
+
   perform(script: Script, boot: Boot, variation: Omit<Variation, 'jobs' | 'waits'> = {}): Promise<Run> {
     const { form, first, second, copies, fault, sharesTrigger, pendingWork } = this.#pair;
     const { position, name } = form === 'late-webhook' ? second : (first.job?.trigger ?? first);
@@ -149,6 +166,8 @@ export class SerialRuns {
       ...(form === 'late-webhook' && { repeated: first.position }),
       ...(jobs.length > 0 && { jobs: jobs.map(({ trigger: _, ...job }) => job), fault, sharesTrigger }),
       ...this.#approach,
+      // A finding must appear in the whole test, and a probe may need any of its data.
+      ...((boot === 'confirming' || variation.probes) && { answers: undefined }),
       script,
       copies: 1,
       writtenTables: writtenTablesOf([...first.changes, ...second.changes]),
@@ -172,6 +191,7 @@ export class SerialRuns {
   async #chooseApproach(): Promise<void> {
     const { form, first, second, replay, setUps } = this.#pair;
     this.#rules = withLearnedValues(this.#rules, [first.replies, second.replies], false);
+    if (await this.#leavesOutEarlierRequests()) return;
     let deviation: string | undefined;
     for (const setUp of setUps) {
       deviation = await this.#tryApproach({ setUp, second: replay });
@@ -184,6 +204,31 @@ export class SerialRuns {
       if (mayUseNewId(first, second, this.#test)) throw new Untestable('dependent-requests');
     }
     throw new Untestable('behaves-differently', deviation);
+  }
+
+  /** The requests may depend on an earlier one in a way that its statements do not show, as through the application's memory. */
+  async #leavesOutEarlierRequests(): Promise<boolean> {
+    const { form, first, second, replay, setUps } = this.#pair;
+    const answers = recordedAnswersFor(this.#test, this.#pair);
+    if (answers === undefined) return false;
+    const approach = { answers, setUp: setUps[0]!, second: replay };
+    this.#use(approach);
+    try {
+      const run = await this.inOrder(this.#usualOrder);
+      const requests = form === 'pair' ? [first, second] : [first];
+      if (run.brokenRules || !requests.every((each, index) => sendsRecordedStatements(each, index, run))) return false;
+      return (await this.#tryApproach(approach)) === undefined;
+    } catch (error) {
+      if (error instanceof Untestable) return false;
+      throw error;
+    }
+  }
+
+  /** Forgets the runs of another approach. */
+  #use(approach: Omit<Approach, 'sequenceMove'>): void {
+    const isSame = (['answers', 'setUp', 'second'] as const).every((key) => approach[key] === this.#approach[key]);
+    if (!isSame) this.#runs.clear();
+    this.#approach = { ...approach, sequenceMove: 'far' };
   }
 
   /** A replayed request has the values of the current run, which break its signature. */
@@ -204,8 +249,7 @@ export class SerialRuns {
   /** Resolves with a clause if a request does not behave as recorded. */
   async #tryApproach(approach: Omit<Approach, 'sequenceMove'>): Promise<string | undefined> {
     const { form, first, second } = this.#pair;
-    this.#runs.clear();
-    this.#approach = { ...approach, sequenceMove: 'far' };
+    this.#use(approach);
     if (!(await this.#toleratesMovedSequences())) this.#approach = { ...approach, sequenceMove: 'none' };
     const run = await this.inOrder(this.#usualOrder);
     if (first.job !== undefined) return this.#deviationBesideJob(run);
@@ -226,7 +270,7 @@ export class SerialRuns {
     return deviationOf(second, 1, run) && deviationOf(second, 1, await this.inOrder([1, 0]));
   }
 
-  /** A large id may overflow a column, or be cut off. Each kind of request is compared once with a run that has the usual ids. */
+  /** A large id may overflow a column, or be cut off. Each kind of request is compared once with the usual ids. */
   async #toleratesMovedSequences(): Promise<boolean> {
     const { first, second } = this.#pair;
     const { toleratesMove } = this.#test;
@@ -237,6 +281,7 @@ export class SerialRuns {
     const moved = await this.inOrder(this.#usualOrder);
     const isTolerated =
       moved.context.issued.length === 0 ||
+      (first === second && showsRecordedCourse(first, moved)) ||
       this.#takeSameCourse(
         moved,
         await this.perform({ type: 'serial', order: this.#usualOrder }, 'main', { sequenceMove: 'none' }),

@@ -2,7 +2,7 @@
 
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
-import { withOptions } from '../../harness/options/spec-options.ts';
+import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import { type GapCode, gapKinds } from '../../harness/races/gaps.ts';
 import type { RequestSource } from '../../harness/races/request-source.ts';
 import type { Experiment, Observation, Trial, TrialReport } from '../../harness/races/trial.ts';
@@ -105,6 +105,8 @@ export class Trials {
   readonly test: RacedTest;
   /** Whether a start of the application costs several runs from a checkpoint. Known after `record`. */
   hasCostlyStart = false;
+  /** Whether the application and the test have no checkpoints, and repeat all earlier requests in every run. Known after `record`. */
+  repeatsEarlierRequests = false;
   readonly #run: RunSpec;
   /** Whether runs that share a boot have Node.js programs under the supervisor. They have checkpoints there, but no source lines. */
   #bootSupervised = false;
@@ -120,6 +122,10 @@ export class Trials {
     return this.test.spec.trial!.source;
   }
 
+  get hasAudit(): boolean {
+    return specOptions(this.test.spec).audit !== undefined;
+  }
+
   /** Jobs need hours of waiting, and the responses to their statements. */
   get canTestJobs(): boolean {
     return capabilitiesOf(this.test.spec.runtime).virtualTime;
@@ -132,6 +138,7 @@ export class Trials {
     const plan = trialBootPlanOf(results.cost, servers);
     this.#bootSupervised = plan.bootSupervised;
     this.hasCostlyStart = plan.hasCostlyStart;
+    this.repeatsEarlierRequests = plan.startsInEachRun && ['scenario', 'har'].includes(this.source.kind);
     const { idle } = results.trial?.recording ?? {};
     if (idle?.hasDelayedStart) this.#warmUpMs = idle.background.watchedMs;
     return reportOf(results);

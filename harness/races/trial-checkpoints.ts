@@ -30,7 +30,7 @@ function earlierPointsOf([unsafe, safe]: Position): readonly TrialCheckpoint[] {
 }
 
 export function checkpointsOf({ experiment, source }: Trial): readonly TrialCheckpoint[] {
-  if (experiment === undefined) return [];
+  if (experiment === undefined || experiment.answers !== undefined) return [];
   const { position, setUp, isRare, jobs } = experiment;
   const own = { name: beforeRequest(position), isCommon: false };
   const ofSetUp =

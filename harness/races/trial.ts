@@ -74,6 +74,12 @@ export interface AwaitedRequest {
   readonly firstResponse: HttpResponse;
 }
 
+/** An earlier request of the test that is not sent, because the experiment does not need it. The test gets this response. */
+export interface RecordedAnswer {
+  readonly position: Position;
+  readonly response: HttpResponse;
+}
+
 /** Sequences are moved `far`, into `sequenceRange`, unless that changes the application's behaviour. `near` skips a few numbers. */
 export type SequenceMove = 'far' | 'near' | 'none';
 
@@ -122,6 +128,7 @@ export interface Experiment {
   /** The position of the request with the index 0, which the test itself provides, and its name. */
   readonly position: Position;
   readonly name: string;
+  readonly answers?: readonly RecordedAnswer[] | undefined;
   /** The requests that the second one needs. They are sent first. */
   readonly setUp: readonly Replay[];
   /** The request with the index 1. Default: a copy of the first. */
@@ -175,6 +182,10 @@ export interface Statement extends Access {
   readonly queue?: QueueUse | undefined;
   /** Present for the SQL statements of a serial run that may write. */
   readonly interior?: StatementInterior;
+  /** Present for the SQL statements of a simulated serial run, unless several were in flight on the connection. */
+  readonly responseDigest?: string | undefined;
+  /** Set in a serial run if it takes a lock explicitly, or makes its transaction keep one snapshot. */
+  readonly pinsData?: true;
 }
 
 /** The place of a harvested request in its suite. */

@@ -65,12 +65,13 @@ const costlyStartMin = 10_000;
 export function trialBootPlanOf(
   cost: RunCost | undefined,
   servers: readonly string[],
-): { readonly bootSupervised: boolean; readonly hasCostlyStart: boolean } {
+): { readonly bootSupervised: boolean; readonly hasCostlyStart: boolean; readonly startsInEachRun: boolean } {
   const { nativeStarts = {}, nodejsStarts = {}, sourceBytes = 0 } = cost ?? {};
   const bootSupervised = sumOf(nodejsStarts) >= trialNodejsMin.start || sourceBytes >= trialNodejsMin.sourceBytes;
   return {
     bootSupervised,
     hasCostlyStart: bootSupervised || servers.some((id) => (nativeStarts[id] ?? 0) >= costlyStartMin),
+    startsInEachRun: !bootSupervised && servers.length > 0 && servers.every((id) => id in nodejsStarts),
   };
 }
 

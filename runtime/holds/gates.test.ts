@@ -15,9 +15,9 @@ const command = (...words) => `*${words.length}\r\n${words.map((word) => `$${wor
 const post = (path, body) => `POST ${path} HTTP/1.1\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
 const chunkedHead = 'PUT /b HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n';
 
-function connect(reportsAnswers = false) {
+function connect(reportsAnswers = false, digestsResponses = false) {
   const seen = { events: [], timers: [], received: '', isReset: false };
-  const gates = new Gates({ reportsAnswers, report: (event) => seen.events.push(event) });
+  const gates = new Gates({ reportsAnswers, digestsResponses, report: (event) => seen.events.push(event) });
   const gate = new Gate(
     gates,
     { from: 'app', to: 'db' },
@@ -161,4 +161,28 @@ test("reports exact parameters, and PostgreSQL's transaction state unless a resp
     [undefined, { sizeBytes: 1, hex: 'ff' }],
     ['failed'],
   ]);
+});
+
+test('a response has a digest that does not depend on its pieces, unless another statement was in flight', () => {
+  const { gates, gate, send, decide } = connect(false, true);
+  const ready = message('Z', 'I');
+  const answer = (...pieces) => pieces.map((piece) => gate.fromServer(Buffer.from(piece, 'latin1')));
+  const ask = () => {
+    send(query('SELECT a FROM t'));
+    decide();
+  };
+  send(startUp);
+  answer(ready);
+  void gates.watch();
+  for (const pieces of [[message('D', 'x') + ready], [...(message('D', 'x') + ready)], [message('D', 'y'), ready]]) {
+    ask();
+    answer(...pieces);
+  }
+  ask();
+  ask();
+  answer(ready, ready);
+  const [whole, split, other, ...pipelined] = gates.responseDigests.values();
+  expect(split).toBe(whole);
+  expect(other).not.toBe(whole);
+  expect(pipelined).toEqual([]);
 });

@@ -12,6 +12,7 @@ import type { Link } from '../../harness/spec/fault.ts';
 import { Answers } from './answers.ts';
 import { ByteQueue } from './byte-queue.ts';
 import { type Framer, framerFor, framerForGreeting, type RequestText, startsTls, unreadable } from './framers.ts';
+import { ResponseDigest } from './response-digest.ts';
 
 /** Identifies a request. Its number is unique among those of its sender. */
 export interface RequestId {
@@ -39,6 +40,8 @@ export interface GateOptions {
   readonly isScenario?: boolean;
   /** Whether the queries of ftest's own process are reported too, if the runtime sees them. */
   readonly reportsOwnQueries?: boolean;
+  /** Whether to fill `responseDigests`. */
+  readonly digestsResponses?: boolean;
   report(event: GateEvent): void;
 }
 
@@ -48,6 +51,8 @@ export interface GateControl {
   readonly isRemote?: boolean;
   /** The number of statements and commands that nodes have sent to databases. Absent if the gates are remote. */
   readonly statements?: number;
+  /** The digests of the responses to the nodes' reported SQL statements, by their numbers. Absent if the gates are remote. */
+  readonly responseDigests?: ReadonlyMap<number, string>;
   /** Makes the gates report requests, for the rest of the run. */
   watch(): Promise<void>;
   /** Must be called once for each reported request, but not during its report. */
@@ -83,6 +88,7 @@ export class Gates implements GateControl {
   isWatching: boolean;
   connections = 0;
   statements = 0;
+  readonly responseDigests = new Map<number, string>();
   readonly #undecided = new Map<number, (decision: Decision) => void>();
   #requests = 0;
 
@@ -118,6 +124,7 @@ export class Gate {
   readonly #connection: number;
   readonly #outlet: Outlet;
   readonly #answers: Answers | undefined;
+  readonly #digest: ResponseDigest | undefined;
   readonly #queue = new ByteQueue();
   #framer: Framer | undefined;
   /** The number of bytes at the start of the queue that the server already has. */
@@ -133,7 +140,9 @@ export class Gate {
     this.#link = link;
     this.#connection = ++gates.connections;
     this.#outlet = outlet;
-    const { reportsAnswers, report } = gates.options;
+    const { reportsAnswers, digestsResponses, report } = gates.options;
+    if (digestsResponses && link.from !== scenarioSender)
+      this.#digest = new ResponseDigest((number, digest) => gates.responseDigests.set(number, digest));
     if (reportsAnswers) this.#answers = new Answers((number) => report({ type: 'answered', from: link.from, number }));
   }
 
@@ -161,6 +170,7 @@ export class Gate {
   fromServer(piece: Buffer): void {
     if (this.#pieces === 0) this.#framer ??= framerForGreeting(piece);
     this.#framer?.fromServer?.(piece);
+    this.#digest?.fromServer(piece, this.#framer?.transactionState !== undefined);
   }
 
   /** Reports the requests that the server's bytes answer. */
@@ -209,6 +219,8 @@ export class Gate {
     };
     const number = this.#gates.submit({ ...this.#link, ...request, connection: this.#connection }, onDecision);
     this.#answers?.expect(number);
+    const { decoded } = request;
+    this.#digest?.expect(number, decoded !== undefined && 'sql' in decoded && decoded.state !== undefined);
     return true;
   }
 

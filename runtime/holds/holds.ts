@@ -57,6 +57,7 @@ export class Holds implements HoldOwner {
       reportsAnswers: holds.some(({ until }) => until !== undefined),
       isScenario: scenario !== undefined,
       reportsOwnQueries: this.spec.trial !== undefined,
+      digestsResponses: this.spec.trial?.experiment?.script.type === 'serial',
       report: (event) => queueMicrotask(() => this.#handle(event)),
     });
     // If the scenario does not await `hold`, its request could overtake the message to a remote gate.
@@ -78,6 +79,11 @@ export class Holds implements HoldOwner {
 
   decide(request: GatedRequest, decision: Decision): void {
     this.#gates?.decide(request, decision);
+  }
+
+  /** See `GateControl.responseDigests`. */
+  responseDigestOf({ number }: GatedRequest): string | undefined {
+    return this.#gates?.responseDigests?.get(number);
   }
 
   /** The links between nodes on which no request can be held. */

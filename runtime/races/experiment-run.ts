@@ -37,6 +37,7 @@ export class ExperimentRun {
   readonly #application: Application;
   readonly #exchanges = new Map<string, Exchange>();
   readonly #checkpoints: ReadonlySet<string>;
+  readonly #answers: ReadonlyMap<string, HttpResponse>;
   readonly #startMs = Date.now();
 
   constructor(setting: TrialSetting, experiment: Experiment, data: DataWatch) {
@@ -44,6 +45,7 @@ export class ExperimentRun {
     this.#experiment = experiment;
     this.#data = data;
     this.#checkpoints = new Set(checkpointsOf(setting.trial).map(({ name }) => name));
+    this.#answers = new Map(experiment.answers?.map(({ position, response }) => [String(position), response]));
     this.#application = new Application(setting.system, setting.nodes, setting.credentials);
   }
 
@@ -163,6 +165,7 @@ export class ExperimentRun {
   }
 
   async #pass(request: HttpRequest, position: Position, client: TestClient): Promise<void> {
+    if (this.#answers.has(String(position))) return client.respond(this.#answers.get(String(position)));
     const response = await forward(request, client, this.#application);
     if (response === 'open') return;
     await this.#note(position, { request, response });

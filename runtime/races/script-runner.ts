@@ -40,6 +40,7 @@ const serviceMs = 100;
 const restart = { attemptsMax: 60, pauseMs: 1000 };
 const bodyLengthMax = 2000;
 const jobReply: Reply = { kind: 'ok' };
+const snapshotIsolation = /\b(?:repeatable\s+read|serializable)\b/i;
 const errorLine = /error|exception|panic|\[E\]/i;
 
 /** A request that has been sent, or a job that has been started. The end of a job counts as its reply. */
@@ -176,7 +177,7 @@ export class ScriptRunner {
     const hasLateWork = this.#workedMs > settledMs;
     return {
       replies: this.#replies,
-      statements: this.#experiment.script.type === 'serial' ? await this.#withInteriors(statements) : statements,
+      statements: this.#experiment.script.type === 'serial' ? await this.#withDetails(statements) : statements,
       holdsReached: this.#holdsReached,
       hasOverlapped: this.#holdsReached > 0 && !this.#wasSerial,
       wasShutOut: this.#wasShutOut,
@@ -191,11 +192,19 @@ export class ScriptRunner {
     };
   }
 
-  async #withInteriors(statements: readonly Statement[]): Promise<readonly Statement[]> {
+  /** Adds the facts from which the orders of a pair are planned. */
+  async #withDetails(statements: readonly Statement[]): Promise<readonly Statement[]> {
     await this.#overlap.readCode();
     return statements.map((statement) => {
-      const interior = this.#overlap.interiorOf(this.#seen.get(statement)!);
-      return { ...statement, ...(interior && { interior }) };
+      const seen = this.#seen.get(statement)!;
+      const interior = this.#overlap.interiorOf(seen);
+      const { sql = '' } = this.#watch.sqlOf(statement) ?? {};
+      return {
+        ...statement,
+        ...(interior && { interior }),
+        responseDigest: this.#setting.holds.responseDigestOf(seen.gated),
+        ...((takesLock(sql) || snapshotIsolation.test(sql)) && { pinsData: true }),
+      };
     });
   }
 

@@ -24,7 +24,11 @@ test.each([
   [['/opt/java', '-XX:+UseG1GC'], { JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=4' }, /^$/],
   [['/opt/bun', 'index.ts'], {}, /useConcurrentJIT=0/],
   [['/opt/bun'], { BUN_JSC_useConcurrentJIT: '1' }, /^$/],
-  [['/opt/node'], {}, /^--no-concurrent-recompilation --interrupt-budget=.* --invocation-count-for-turbofan=/],
+  [
+    ['/opt/node'],
+    {},
+    /^--no-concurrent-recompilation --interrupt-budget=.* --invocation-count-for-turbofan=.* --no-memory-reducer$/,
+  ],
   [['/opt/node', '--concurrent-recompilation'], {}, /^$/],
   [['/opt/server', '--node', 'java'], {}, /^$/],
 ])('%j with %j gets only the defaults that it has not chosen', (command, env, expected) => {

@@ -39,6 +39,9 @@ const laterOptimization = [
   { option: '--invocation-count-for-turbofan=60000', majorMin: 21, majorMax: 26 },
 ];
 
+/** V8 otherwise compacts the heap of an idle program, which copies all of its pages from a checkpoint. */
+const noIdleCollection = '--no-memory-reducer';
+
 const defaults: readonly RuntimeDefault[] = [
   { program: java, choice: /Tiered|-Xint|-Xcomp/, setting: '-XX:TieredStopAtLevel=1', apply: withJavaOption },
   // Two collectors are an error, and a script or a file of options may choose one unseen.
@@ -52,9 +55,12 @@ const defaults: readonly RuntimeDefault[] = [
     program: /\b(?:node|npm|npx|yarn|pnpm)\b(?![-.])/,
     choice: /concurrent.recompilation|--single.threaded|--jitless|--interrupt.budget|--invocation.count/,
     setting: '--no-concurrent-recompilation',
-    implied: laterOptimization.map(
-      ({ option, majorMin, majorMax }) => `${option} (Node.js ${majorMin || 'up'} to ${majorMax})`,
-    ),
+    implied: [
+      ...laterOptimization.map(
+        ({ option, majorMin, majorMax }) => `${option} (Node.js ${majorMin || 'up'} to ${majorMax})`,
+      ),
+      noIdleCollection,
+    ],
     apply: withNodeOption,
   },
   { program: /\bbunx?\b/, choice: /useConcurrentJIT/, setting: 'BUN_JSC_useConcurrentJIT=0', apply: withVariable },
@@ -124,7 +130,7 @@ for (const { option, majorMin, majorMax } of ${JSON.stringify(laterOptimization)
  */
 function withNodeOption(launch: NativeLaunch, option: string, root: RootFolder): NativeLaunch | undefined {
   const { file, args, env } = launch;
-  const options = [option, `--require=${nodeFolder}/hide-options.cjs`];
+  const options = [option, noIdleCollection, `--require=${nodeFolder}/hide-options.cjs`];
   const hiding = `process.execArgv = process.execArgv.filter((each) => !${JSON.stringify(options)}.includes(each));\n`;
   root.write(`${nodeFolder}/hide-options.cjs`, hiding + laterOptimizationCode);
   if (basename(file) === 'node') return { ...launch, args: [...options, ...args] };
