@@ -22,6 +22,8 @@ export class Triggers {
   readonly #triggers: ReadonlyMap<string, ServerTrigger>;
   readonly #roles = new Map<string, string>();
   #isHolding = false;
+  /** The I/O sites for which a fault is waiting. */
+  readonly #awaitedSites = new Set<string>();
 
   constructor(names: readonly string[]) {
     this.#triggers = new Map(names.map((name) => [name, readServerTrigger(name)]));
@@ -34,6 +36,13 @@ export class Triggers {
   /** Whether any trigger waits for an I/O site. */
   get watchesSites(): boolean {
     return [...this.#triggers.values()].some(({ on }) => on === 'io');
+  }
+
+  /** Returns whether a fault is waiting for the site. It then counts as served. */
+  takeAwaited(site: SiteNames): boolean {
+    const awaited = [...this.#awaitedSites].filter((text) => matchesSite(site, text));
+    for (const text of awaited) this.#awaitedSites.delete(text);
+    return awaited.length > 0;
   }
 
   visited(node: string, site: SiteNames, schedule: (react: () => void) => void): void {
@@ -50,6 +59,7 @@ export class Triggers {
   /** Starts to count the syncs of all nodes, unless that is already in progress or the trigger needs no preparation. */
   await(name: string, nodes: Iterable<WatchedNode>): void {
     const trigger = this.#triggers.get(name);
+    if (trigger?.on === 'io') this.#awaitedSites.add(trigger.text);
     if (trigger?.on !== 'fsync' || this.#isHolding) return;
     this.#isHolding = true;
     const all = [...nodes];

@@ -44,6 +44,9 @@ export type CallHandlers = Readonly<Record<string, (call: SystemCall, program: N
 /** OpenSSL and its forks then ignore the bits of CPUID for RDRAND and RDSEED. */
 const withoutHardwareRandom = { OPENSSL_ia32cap: '~0x4000000000000000:~0x40000' };
 
+/** Longer than the time by which the supervisor may run ahead of the simulator's events. */
+const stallNs = 300_000;
+
 export const handlerTables = [socketCalls, timerCalls, factCalls, processCalls, schedulingCalls, fileCalls];
 
 export class NativeProgram extends Incarnation implements Supervised {
@@ -54,6 +57,7 @@ export class NativeProgram extends Incarnation implements Supervised {
   readonly #onExit: Streams['exited'];
   /** The amount of input since the program's pipe became full. Undefined while it is not. */
   #backedUpInput: number | undefined;
+  #stallsAfterCall = false;
 
   constructor(disk: NativeDisk, launch: NativeLaunch & Streams) {
     const { kernel } = disk;
@@ -157,12 +161,23 @@ export class NativeProgram extends Incarnation implements Supervised {
         const handle = (): Outcome | undefined => handlers[call.name]?.(call, this);
         const recorder = handlers === fileCalls ? recorderOf(this) : undefined;
         const outcome = recorder === undefined ? handle() : recordNativeCall(recorder, this, call, handle);
-        if (outcome !== undefined) return outcome;
+        if (outcome !== undefined) return this.#stalledIfAsked(outcome);
       }
     } catch (error) {
       if (error instanceof FileError) return failure(error.code);
       throw error;
     }
     return refuse(this, `made the system call ${describeCall(call)} in the process ${this.processNameOf(call)}`);
+  }
+
+  /** Keeps the thread of the current call from going on before the simulator's next event, which may be a fault. */
+  stallAfterCall(): void {
+    this.#stallsAfterCall = true;
+  }
+
+  #stalledIfAsked(outcome: Outcome): Outcome {
+    const stalls = this.#stallsAfterCall;
+    this.#stallsAfterCall = false;
+    return stalls && typeof outcome === 'number' ? { result: outcome, delayNs: stallNs } : outcome;
   }
 }

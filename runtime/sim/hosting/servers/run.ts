@@ -51,6 +51,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
     nodeIds: test.nodeIds,
     watchedIds: test.nodeIds.filter((id) => !databaseOfNode(system, id)),
     standInIds: test.nodeIds.filter((id) => hosting.isStandIn(id)),
+    separatesIncarnations: test.scenario === undefined,
     records: journal.visited !== undefined,
     onVisit(program, visit) {
       if (cluster.triggers.watchesSites) siteTriggers.visited(program, visit);

@@ -1,9 +1,10 @@
-/** Fires the triggers of I/O sites. A crash can also land between the synchronous file operations of one event. */
+/** Fires the triggers of I/O sites. A crash can also land between the synchronous file operations of one event, or between two system calls. */
 
 import type { Completion } from '../../../../harness/run/interfaces.ts';
 import { beginsFault, isFaultOp } from '../../../../harness/spec/fault.ts';
 import type { Op } from '../../../../history/op.ts';
 import type { Triggers } from '../../../cluster/triggers.ts';
+import { NativeProgram } from '../../linux/program.ts';
 import type { Incarnation } from '../../machine/incarnation.ts';
 import { runAs } from '../../machine/running.ts';
 import { Program } from '../../nodejs/programs/program.ts';
@@ -35,6 +36,9 @@ export function siteTriggersOf(triggers: Triggers) {
       reaction = undefined;
       if (hasFault) return;
     }
+    const isFileOperation = visit.to === undefined;
+    if (program instanceof NativeProgram && isFileOperation && triggers.takeAwaited(visit.names))
+      program.stallAfterCall();
     world.at(program.now, world.harness, () => fire(queueMicrotask));
   }
 

@@ -45,6 +45,8 @@ export interface SiteWatcherOptions {
   /** The nodes that have sites. */
   readonly watchedIds: readonly string[];
   readonly standInIds: readonly string[];
+  /** Whether the file operations of each incarnation are a variant, so that those of a recovery are kept too. */
+  readonly separatesIncarnations: boolean;
   /** Whether the visits are kept for `sitesBetween`. */
   readonly records: boolean;
   onVisit(program: Incarnation, visit: OpenVisit): void;
@@ -73,6 +75,7 @@ export class SiteWatcher {
     if (names[0] === '') return;
     const visit: OpenVisit = { names, kind: 'step', from, to, atNs: sentNs };
     if (this.#options.standInIds.includes(to ?? '')) visit.isToStandIn = true;
+    if (kind === 'file' && this.#options.separatesIncarnations) visit.variant = `${from} ${program.machine.starts}`;
     if (kind === 'request') this.#requested(step, program, visit);
     this.#add(program, visit);
   }

@@ -15,7 +15,10 @@ const pathArguments: readonly (readonly [name: RegExp, indexes: readonly number[
   [/^(?:open|creat|mkdir|unlink|rmdir|truncate)$/, [0]],
 ];
 
-/** Records a native program's syncs and, if the test has disk faults, its changes. */
+/** The changes that the simulator sees even without the disk model. */
+const lastingChange = /^(?:rename|unlink|rmdir|f?truncate)/;
+
+/** Records a native program's syncs, renames, removals, and truncations, and if the test has disk faults, its other changes. */
 export function recordNativeCall<Result>(
   recorder: StepRecorder,
   program: NativeProgram,
@@ -26,7 +29,8 @@ export function recordNativeCall<Result>(
   const [, indexes = []] = pathArguments.find(([pattern]) => pattern.test(name)) ?? [];
   return recordFileStep(recorder, program, program.disk.disk, perform, (result, hasChanged) => {
     const isDelayed = typeof result === 'object' && result !== null && 'retryAfterNs' in result;
-    if (isDelayed || !(hasChanged || result === undefined || name.includes('sync'))) return undefined;
+    const isChange = hasChanged || (result === 0 && lastingChange.test(name));
+    if (isDelayed || !(isChange || result === undefined || name.includes('sync'))) return undefined;
     const paths = indexes.map((index) => call.readText(args[index] as number));
     if (name === 'splice' || name === 'copy_file_range')
       paths.push(...[0, 2].map((index) => readlinkSync(program.disk.linkOf(call, index))));

@@ -1,6 +1,7 @@
 /**
  * The system calls that change or sync files. The kernel executes each change, and the disk model then repeats it.
- * Without disk faults, the supervisor forwards only syncs, synchronous writes, allocations, and unusual flags.
+ * Without disk faults, the supervisor forwards only syncs, synchronous writes, allocations, renames, removals, truncations, and
+ * unusual flags.
  */
 import type { CallHandlers } from '../program.ts';
 import { nameCalls } from './name-calls.ts';

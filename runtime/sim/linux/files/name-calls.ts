@@ -67,6 +67,7 @@ const creating =
 const removing =
   (argument: PathArgument): Handler =>
   (call, { disk }) => {
+    if (disk.mirror === undefined) return call.execute();
     const entry = entryOf(call, disk, argument);
     if (entry?.node === undefined) return 'proceed';
     if (!disk.hasPower) return untilKilled;
@@ -82,6 +83,7 @@ const removing =
 const renaming =
   (source: PathArgument, target: PathArgument, flagsIndex?: number): Handler =>
   (call, { disk }) => {
+    if (disk.mirror === undefined) return call.execute();
     const [from, to] = [entryOf(call, disk, source), entryOf(call, disk, target)];
     if (from?.node === undefined || to === undefined) return 'proceed';
     if (!disk.hasPower) return untilKilled;

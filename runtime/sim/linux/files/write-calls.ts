@@ -105,6 +105,7 @@ function splice(call: SystemCall, program: NativeProgram): Outcome {
 }
 
 function resize(call: SystemCall, disk: NativeDisk, file: Node | undefined): Outcome {
+  if (disk.mirror === undefined) return call.execute();
   if (!(file instanceof File)) return 'proceed';
   if (!disk.hasPower) return untilKilled;
   const result = call.execute();

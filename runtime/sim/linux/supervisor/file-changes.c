@@ -128,10 +128,15 @@ static bool needs_detaching(const struct thread *thread, const struct named_file
   return from->exists && to->folder_status.st_dev == from->status.st_dev;
 }
 
+/* A crash can be aimed at a rename, a removal, or a truncation, even if the disk model does not follow the file. */
+static bool is_site(const struct named_file *file) {
+  return forwards_file_changes || (file->exists && is_private_file(&file->status));
+}
+
 static void rename_file(struct thread *thread, const struct file_call *call, const struct named_file *from) {
   struct named_file to;
   look_up(thread, call->new_name, false, &to);
-  if (!perform(thread, from, forwards_file_changes)) {
+  if (!perform(thread, from, is_site(from))) {
     if (needs_detaching(thread, from, &to) && detach_folder(from->place)) rewind_call(thread);
     // The overlay does not expect the names that `join_link` has joined to be one file.
     else if (result_in_registers(thread) == -ESTALE && is_same_file(from, &to)) finish_call(thread, 0);
@@ -200,13 +205,13 @@ void handle_file_call(struct thread *thread) {
       if (perform(thread, &file, forwards_file_changes && call->effect == CREATES)) touch_created(thread, &file);
       return;
     case REMOVES:
-      if (!perform(thread, &file, forwards_file_changes)) return;
+      if (!perform(thread, &file, is_site(&file))) return;
       if (file.exists) touch_file(&file.status, CHANGE_TIME);
       note_shared_use(CHANGED, file.place, NULL);
       return touch_folder_of(&file);
     case RESIZES:
     case ALLOCATES:
-      if (!perform(thread, &file, forwards_file_changes || call->effect == ALLOCATES)) return;
+      if (!perform(thread, &file, is_site(&file) || call->effect == ALLOCATES)) return;
       return touch_existing(&file, &file, CONTENT_TIMES);
     case CHANGES_STATUS:
       if (perform(thread, &file, false)) touch_existing(&file, &file, CHANGE_TIME);
