@@ -14,6 +14,7 @@ import { describeUnreached } from '../../harness/results/tested.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { displayText, plural } from '../../history/display.ts';
 import { describeSearch, type SearchSnapshot, startSearchDisplay } from '../../reports/terminal/search-progress.ts';
+import { describeSituations } from '../../reports/terminal/situations-text.ts';
 import { type ExitCode, exitCodeOf } from '../exit.ts';
 import { refuseExtraWords } from '../parsing/extra-words.ts';
 import { reportToGithub } from '../terminal/github.ts';
@@ -83,6 +84,7 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
     transcript.write(describeUnusedPackages(results, options.cover));
     transcript.write(describeSites(results));
   }
+  if (findings.length === 0 || options.keepGoing) transcript.write(describeSituations(results.situations));
   transcript.write(describeAbortedRuns(results));
   transcript.write(describeNearMisses(results));
   transcript.write(describeErrors(results));

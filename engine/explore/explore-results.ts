@@ -7,6 +7,7 @@ import type { InconclusiveRun } from '../../explore/search/job.ts';
 import type { NearMiss } from '../../explore/search/near-misses.ts';
 import type { SiteCoverage } from '../../explore/search/site-faults.ts';
 import type { Violation } from '../../explore/search/violation.ts';
+import type { SituationCoverage } from '../../explore/situations/situation-runs.ts';
 import type { ErrorWithoutFault } from '../../harness/results/errors-without-faults.ts';
 import { describeUnmodelled } from '../../harness/results/unmodelled.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
@@ -48,6 +49,8 @@ export interface ExploreResults {
   readonly unreachedCode?: readonly UnreachedCode[];
   /** The I/O sites of simulated programs, and the faults that were injected at each. Absent if there is none. */
   readonly sites?: readonly SiteCoverage[];
+  /** The situations that the search has planned for a simulated replicated system. Absent if there is none. */
+  readonly situations?: readonly SituationCoverage[];
   /** For each checker, the first run that was unknown or showed a known limitation. */
   readonly doubts: readonly (Omit<InconclusiveRun, 'spec'> & { readonly reproduce: string })[];
   /** The first run that ended in each of up to five errors, instead of a verdict. Absent if there is none. */
@@ -72,7 +75,7 @@ export function resultsOf(
   { spec, options }: PreparedTest<'explore'>,
   signal: AbortSignal,
 ): ExploreResults {
-  const { progress, unreached, unreachedCode, sites, runsMin } = exploration;
+  const { progress, unreached, unreachedCode, sites, situations, runsMin } = exploration;
   const withCommand = <Run extends { readonly spec: TestSpec }>({ spec, ...run }: Run) => ({
     ...run,
     reproduce: storedCommandOf(spec, options),
@@ -105,6 +108,7 @@ export function resultsOf(
     unreached,
     ...(unreachedCode.length === 0 ? {} : { unreachedCode }),
     ...(sites.length === 0 ? {} : { sites }),
+    ...(situations.length === 0 ? {} : { situations }),
     doubts: exploration.inconclusiveRuns.map(withCommand),
     ...(exploration.errors.length > 0 && { errorsWithoutFaults: exploration.errors.map(withCommand) }),
     ...(warnings.length + unmodelled.length > 0 && { warnings: [...warnings, ...unmodelled] }),

@@ -20,6 +20,7 @@ import { startUpChecker } from '../../harness/run/start-up.ts';
 import { withBothNames } from '../../harness/spec/former-names.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { type Random, randomStream } from '../../harness/support/random.ts';
+import type { SituationCoverage } from '../situations/situation-runs.ts';
 import { Causes } from './causes.ts';
 import { CoveredLines, type UnreachedCode } from './code-coverage.ts';
 import { hasCoveragePoint, phrasePrefix } from './coverage-features.ts';
@@ -265,6 +266,11 @@ export class Exploration {
   /** Empty unless the nodes are simulated programs. */
   get sites(): readonly SiteCoverage[] {
     return this.#programs?.sites.coverage ?? [];
+  }
+
+  /** Empty unless the nodes are the simulated servers of a replicated system. */
+  get situations(): readonly SituationCoverage[] {
+    return this.#programs?.situations?.coverage ?? [];
   }
 
   get progress(): Progress {

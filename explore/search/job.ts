@@ -14,6 +14,8 @@ import { undigested } from '../../harness/run/memory-journal.ts';
 import { startUpChecker } from '../../harness/run/start-up.ts';
 import { asViolation, failingOnError, isSuspect } from '../../harness/scenarios/scenario-errors.ts';
 import { type ScenarioVerdict, scenarioVerdictOf } from '../../harness/scenarios/scenario-result.ts';
+import type { TimedFault } from '../../harness/schedule/fault-syntax.ts';
+import { isFaultOp } from '../../harness/spec/fault.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { type PackedError, packError } from '../../harness/support/worker-pool.ts';
@@ -107,6 +109,8 @@ export interface JobReport extends Counts, Pick<Progress, 'faults' | 'versions' 
   /** Empty unless the nodes are Node.js programs. */
   readonly lines: LineCoverage;
   readonly sites?: readonly IoSite[];
+  /** The faults of the run that has visited these, with the nodes that they hit. Each appears at its start and at its completion. */
+  readonly injected?: readonly TimedFault[];
   /** The cost of the last complete run of simulated servers. */
   readonly cost?: RunCost;
   /** The length of a scenario's fault period in the last complete run. */
@@ -161,12 +165,15 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
   const visited = (all: readonly IoSite[]): void => {
     sites = all;
   };
+  const injected: TimedFault[] = [];
   const covered = (lines: LineCoverage): void => tally.lines.add(lines);
   let serviceDelay: ServiceDelay | undefined;
   const withCoverage: Perform = (each, journal) => {
     serviceDelay = new ServiceDelay();
+    injected.length = 0;
     const record = (op: Op): void => {
       serviceDelay?.record(op);
+      if (job.recordsSites && isFaultOp(op)) injected.push({ at: op.time, fault: op.value });
       journal.record(op);
     };
     const lines = !job.skipsLines && { covered, coveredPackages };
@@ -211,7 +218,7 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
   return {
     runs: done,
     ...sums,
-    ...(sites && { sites }),
+    ...(sites && { sites, injected }),
     ...(serviceDelay && { serviceDelayMs: serviceDelay.ms(sums.unknown > 0), latencyMs: serviceDelay.latencyMs }),
     ...(suspect && { suspect }),
     findings: [...findings.values()],

@@ -1,5 +1,6 @@
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import type { Random } from '../../harness/support/random.ts';
+import { type Random, randomStream } from '../../harness/support/random.ts';
+import { hasSituations, SituationRuns } from '../situations/situation-runs.ts';
 import { FaultPeriods } from './fault-periods.ts';
 import type { Job, JobReport } from './job.ts';
 import { simulatedRotation, siteBudgets } from './presets.ts';
@@ -8,6 +9,7 @@ import { type Candidate, RunBudget } from './run-budget.ts';
 import { type SearchSpace, withoutUnusedOptions } from './settings.ts';
 import { SharedBoots } from './shared-boots.ts';
 import { SiteFaults } from './site-faults.ts';
+import { SituationShare } from './situation-share.ts';
 import { withCommonSize } from './trimming.ts';
 import { WarmUp } from './warm-up.ts';
 
@@ -21,6 +23,7 @@ type Vary = (choose: () => TestSpec) => TestSpec;
 
 export class ProgramRuns {
   readonly sites: SiteFaults;
+  readonly situations: SituationRuns | undefined;
   readonly periods: FaultPeriods | undefined;
   readonly boots: SharedBoots;
   readonly #space: SearchSpace;
@@ -32,6 +35,7 @@ export class ProgramRuns {
   #budget: RunBudget | undefined;
   /** The numbers of candidates so far, including those that the budget has dropped. */
   readonly #proposed = { all: 0, presets: 0, recordings: 0 };
+  readonly #share = new SituationShare();
 
   constructor(space: SearchSpace, random: Random, vary: Vary) {
     this.#space = space;
@@ -40,6 +44,10 @@ export class ProgramRuns {
     this.periods = space.variesFaultPeriod ? new FaultPeriods(space) : undefined;
     this.sites = new SiteFaults(space, this.periods);
     this.boots = new SharedBoots(space);
+    const withBoot = (spec: TestSpec, bootSeed: number): TestSpec =>
+      this.#warmUp.appliedTo(this.boots.withBootSeed(spec, bootSeed));
+    if (hasSituations(space))
+      this.situations = new SituationRuns(space, randomStream(space.base.seed, 'situations'), withBoot);
   }
 
   /** Whether no other run may be planned before the report of the next one. */
@@ -54,7 +62,7 @@ export class ProgramRuns {
   /** @param before the number of runs that have been planned */
   next(before: number): Job {
     const { coveredPackages } = this.#space;
-    const candidate = this.#budget?.next(() => this.#propose()) ?? this.#propose();
+    const candidate = this.#choose();
     const job = {
       spec: this.#withStart(candidate, before),
       runs: 1,
@@ -70,18 +78,35 @@ export class ProgramRuns {
 
   record(job: Job, report: JobReport): void {
     const { spec } = job;
+    const candidate = this.#candidates.get(job)!;
+    this.#share.record(candidate, report.cost, this.boots.costs);
+    if (candidate.kind === 'situation') {
+      this.sites.noteFaults(report.sites ?? []);
+      this.situations?.record(spec, report);
+      return;
+    }
     this.periods?.record(spec, report);
     this.#warmUp.record(job, report);
     this.boots.record(spec, report);
     if (this.boots.costs !== undefined) this.#budget ??= new RunBudget(this.#space, this.boots.costs);
-    if (report.cost !== undefined) this.#budget?.record(this.#candidates.get(job)!, report.cost);
+    if (report.cost !== undefined) this.#budget?.record(candidate, report.cost);
     // The runs that aim at the sites of the first one would all have to boot.
     if (!this.boots.isTrialDue) this.sites.record(spec, report);
   }
 
+  #choose(): Candidate {
+    const { situations, isOpening } = this;
+    const candidate: Candidate =
+      situations !== undefined && !isOpening && this.#share.isDue && !situations.awaitsSurveys
+        ? { spec: situations.next(), kind: 'situation' }
+        : (this.#budget?.next(() => this.#propose()) ?? this.#propose());
+    if (situations !== undefined && !isOpening) this.#share.plan(candidate, this.boots.costs);
+    return candidate;
+  }
+
   /** Decides how a run starts. This happens last, so that a run that has waited gets the current checkpoint. */
   #withStart({ spec, kind }: Candidate, before: number): TestSpec {
-    if (kind === 'aimed') return spec;
+    if (kind === 'aimed' || kind === 'situation') return spec;
     const sized = this.boots.isTrialDue ? withCommonSize(spec, this.#space) : spec;
     const stretched = this.#warmUp.stretched(sized, this.#space.fixed);
     return this.#warmUp.appliedTo(this.boots.withBoot(this.#random, stretched, before, kind === 'preset'));

@@ -14,8 +14,11 @@ import { trimmed, withCommonSize } from './trimming.ts';
 /** A run that the search could make. */
 export interface Candidate {
   readonly spec: TestSpec;
-  /** An aimed run repeats an earlier one with a further fault, so its spec must not change. A recording has no faults. */
-  readonly kind: 'preset' | 'recording' | 'aimed';
+  /**
+   * An aimed run repeats an earlier one with a further fault, so its spec must not change. A recording has no faults. The runs of
+   * situations have their own share of the search, and do not pass through the budget.
+   */
+  readonly kind: 'preset' | 'recording' | 'aimed' | 'situation';
   /** The place of its preset in the rotation. */
   readonly preset?: number;
   /** The priority of an aimed run that is proposed only once. Lower ranks come first. */

@@ -34,6 +34,10 @@ export interface SearchSpace {
   readonly services: readonly (readonly string[])[];
   /** Whether the nodes report which of them are primaries. */
   readonly hasPrimaries: boolean;
+  /** Whether the nodes are servers of one kind that talk to each other. */
+  readonly isReplicated?: boolean;
+  /** The names of the target's own operations. */
+  readonly operations?: readonly string[] | undefined;
   /** The numbers of nodes that the target supports, if it limits them. */
   readonly sizes?: readonly number[] | undefined;
   /** The nemeses under which all of the target's guarantees hold. */
@@ -112,6 +116,8 @@ export function spaceOf(
       checked.filter((each) => each.service === service).map(({ name }) => name),
     ),
     hasPrimaries: system.kind === 'server' ? system.status !== undefined : system.kind === 'state-machine',
+    isReplicated: system.kind === 'server' && base.roles === undefined && system.peerPorts.length > 0,
+    operations: processes.operations,
     nemeses: tolerated.filter(({ alone }) => !alone).map(({ name }) => name),
     defaultNemeses: tolerated.filter(({ isStandard }) => isStandard).map(({ name }) => name),
     anyOrder,

@@ -93,6 +93,11 @@ export class SharedBoots {
     return withOptions(spec, { ...this.#plan, ...shared, bootPrepare: this.#fixedPrepares.get(spec.workload) });
   }
 
+  /** Gives a run a boot of the caller's choice, with its own target options. */
+  withBootSeed(spec: TestSpec, bootSeed: number): TestSpec {
+    return this.#plan === undefined ? withoutSharedBoot(spec) : withOptions(spec, { ...this.#plan, bootSeed });
+  }
+
   get #runsPerSeries(): number {
     if (this.#costs === undefined) return series.runsMax;
     const runs = (series.plainCostInBoots * this.#costs.bootCost) / this.#costs.plainCost;

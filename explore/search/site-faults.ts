@@ -83,7 +83,7 @@ interface PlannedFault extends Required<Attempt> {
 }
 
 /** The options that limit the length of faults, or of the outages that they may cause. */
-const outageOptions = ['nemesisIntervalMs', 'maxOutageMs', 'availability', 'minOk', 'maxLatency'];
+export const outageOptions = ['nemesisIntervalMs', 'maxOutageMs', 'availability', 'minOk', 'maxLatency'];
 
 export class SiteFaults {
   readonly #aims: readonly Aim[];
@@ -188,7 +188,7 @@ export class SiteFaults {
   record(spec: TestSpec, report: JobReport): void {
     const { sites, lines, validWhole, findings } = report;
     if (sites === undefined) return;
-    for (const { name, faults } of sites) for (const f of faults) this.#faultsAt(name).add(f);
+    this.noteFaults(sites);
     if (!this.#confirmFault(spec, sites)) return;
     const entries = entriesOf(spec);
     if (entries.length + burstsOf(spec).length - this.#givenBursts >= entriesMax) return;
@@ -209,6 +209,11 @@ export class SiteFaults {
     if (validWhole > 0) this.#queueLongerRun(spec, report);
     if (recording.length > 0) this.#recordings.push(recording);
     if (this.#recordings.length > recordingsMax) this.#recordings.shift();
+  }
+
+  /** Adds the faults that a run has injected to the coverage. */
+  noteFaults(sites: readonly IoSite[]): void {
+    for (const { name, faults } of sites) for (const f of faults) this.#faultsAt(name).add(f);
   }
 
   #faultsAt(site: string): Set<string> {

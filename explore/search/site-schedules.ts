@@ -79,8 +79,14 @@ export function withFault(
 
 function withEntries(spec: TestSpec, entries: readonly TimedFault[]): TestSpec {
   const texts = entries.toSorted((a, b) => a.at - b.at).map((each) => writeInjectedFault(each, nodeIdsOf(spec)));
-  return { ...spec, schedule: { file: 'schedule.yaml', options: [], faults: texts } };
+  return withScheduleOf(spec, texts);
 }
+
+/** @param faults The entries of a schedule, in the order of their times. */
+export const withScheduleOf = (spec: TestSpec, faults: readonly string[]): TestSpec => ({
+  ...spec,
+  schedule: { file: 'schedule.yaml', options: [], faults },
+});
 
 /** A scenario's checks tolerate shorter delays anyway. */
 const longDelayMs = 1000;

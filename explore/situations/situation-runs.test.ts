@@ -1,0 +1,130 @@
+import { describe, expect, test } from 'vitest';
+import { createRegistry } from '../../engine/registry.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
+import { randomStream } from '../../harness/support/random.ts';
+import { spaceOf } from '../search/settings.ts';
+import { entriesOf } from '../search/site-schedules.ts';
+import { surveysOfSeries } from './series.ts';
+import { hasSituations, SituationRuns } from './situation-runs.ts';
+
+const registry = createRegistry();
+
+function spaceWith({ fixed = [], base: given = {}, ...fields } = {}) {
+  const base = { ...defaultSpec('etcd', 'register', 1, 3), runtime: 'sim', simulator: 'node', ...given };
+  return {
+    ...spaceOf(base, new Set(fixed), registry.targets.get('raft'), registry, () => false),
+    ...{ nemeses: ['kill', 'partition', 'lose-unfsynced', 'operation', 'membership'], operations: ['compact'] },
+    ...{ workloads: ['register', 'set'], services: [['register'], ['set']], triggers: [], sizes: [1, 3, 5] },
+    ...{ isReplicated: true, hasShortRuns: false, tuningParameters: [{ name: 'log-size', min: 4, default: 1000 }] },
+    ...fields,
+  };
+}
+
+const surveysOf = (number, fields) => surveysOfSeries(number, spaceWith(fields), randomStream(1, 'test'));
+const namesOf = (surveys) => [...new Set(surveys.map(({ situation }) => situation.name))];
+
+describe('the situations', () => {
+  test('follow from what the target declares', () => {
+    expect(namesOf(surveysOf(0))).toEqual([
+      'operation compact',
+      'catch-up that restores the majority',
+      'catch-up after a crash',
+      'recovery of all nodes',
+      'election',
+      'return of a deposed leader',
+      'change of membership',
+      'overlapping outages',
+    ]);
+    expect(namesOf(surveysOf(0, { nemeses: ['kill'], sizes: [1] }))).toEqual(['recovery of all nodes']);
+  });
+
+  test('have power failures and the lowest tuning parameters in the second series', () => {
+    const [{ situation, spec }] = surveysOf(1);
+    expect(situation.name).toBe('catch-up after many writes');
+    expect(JSON.stringify(spec.options)).toContain('log-size=4');
+    expect(String(spec.schedule.faults)).toContain('lose-unfsynced');
+  });
+
+  test('let the likeliest successors of the leader have a short outage', () => {
+    const overlaps = surveysOf(0).filter(({ situation }) => situation.name === 'overlapping outages');
+    expect(overlaps.slice(0, 2).map(({ spec }) => spec.schedule.faults.slice(1, 4))).toEqual(
+      ['n5', 'n1'].map((node) => [`at 4 s kill ${node}`, `at 7 s start ${node} wait 0 ms`, 'at 10 s kill leader']),
+    );
+  });
+
+  test("keep to the user's nemeses, size, and workload", () => {
+    const fields = { fixed: ['nemesis', 'nodes', 'workload'], base: { nemesis: ['kill'] } };
+    const specs = [0, 1, 2, 3].flatMap((number) => surveysOf(number, fields)).map(({ spec }) => spec);
+    expect(new Set(specs.flatMap(entriesOf).map(({ fault }) => fault.f))).toEqual(new Set(['kill', 'start']));
+    expect(new Set(specs.map(({ nodes, workload }) => `${nodes} ${workload}`))).toEqual(new Set(['3 register']));
+  });
+
+  test.each([
+    { isReplicated: false },
+    { nemeses: ['partition'] },
+    { fixed: ['timeLimitMs'] },
+    { fixed: ['kill'] },
+    { base: { isScenario: true } },
+  ])('are left out with %j', (fields) => {
+    expect(hasSituations(spaceWith())).toBe(true);
+    expect(hasSituations(spaceWith(fields))).toBe(false);
+  });
+});
+
+/** Returns the runs of a search. `sitesOf` names the file operations that follow the last entry of a run. */
+function search(sitesOf, { runs = 40, findings = (_spec) => [], faultNs = 1, ...fields } = {}) {
+  const space = spaceWith({ nemeses: ['kill'], sizes: [3], hasPrimaries: false, ...fields });
+  const situations = new SituationRuns(space, randomStream(1, 'test'), (spec) => spec);
+  const specs = Array.from({ length: runs }, () => {
+    const spec = situations.next();
+    const entries = entriesOf(spec);
+    const injected = entries.flatMap((entry) => [entry, { ...entry, at: entry.at + faultNs }]);
+    const { at, fault } = entries.at(-1);
+    const visit = { from: fault.nodes[0], atNs: at + 1e8, previousNs: -1 };
+    const crashed = entries.flatMap(({ trigger }) => trigger?.slice('io:'.length) ?? []);
+    const sites = [...new Set([...crashed, ...sitesOf(crashed)])].map((name) => ({
+      ...{ name, kind: 'step', count: 1, visits: [visit] },
+      faults: crashed.includes(name) ? ['kill'] : [],
+    }));
+    situations.record(spec, { sites, injected, findings: findings(spec) });
+    return spec;
+  });
+  const crashes = specs.map(({ schedule }) => schedule.faults).filter((faults) => /on io:/.test(String(faults)));
+  return { crashes, coverage: situations.coverage };
+}
+
+describe('the crashes', () => {
+  test('begin with a rename, and bring back the other majority', () => {
+    const { crashes } = search(() => ['fsync /log', 'rename /epoch.tmp to /epoch']);
+    const [first, second, start, crash, restart] = crashes[0];
+    const [subject, other] = [first, second].map((entry) => entry.split(' ').at(-1));
+    const peer = ['n1', 'n2', 'n3'].find((node) => node !== subject && node !== other);
+    expect([start, crash, restart]).toEqual([
+      `at 6 s start ${subject} wait 0 ms`,
+      `at 6.05 s kill ${subject} ${peer} on io:rename /epoch.tmp to /epoch`,
+      `at 6.4 s start ${subject} ${other} wait 0 ms`,
+    ]);
+  });
+
+  test('recur in a recovery that has a new file operation', () => {
+    const { crashes } = search((crashed) => (crashed.length === 0 ? ['rename /a to /b'] : ['unlink /a']));
+    expect(crashes.map(String)).toContainEqual(expect.stringMatching(/on io:rename.*start.*on io:unlink/));
+  });
+
+  test('do not continue a run that has failed', () => {
+    expect(search(() => ['rename /a to /b'], { findings: () => [{}] }).crashes).toEqual([]);
+  });
+
+  test('are not aimed at an operation that comes before the previous fault is complete', () => {
+    expect(search(() => ['rename /a to /b'], { faultNs: 2e8 }).crashes).toEqual([]);
+  });
+
+  test('are counted for the situations that were reached', () => {
+    const { coverage } = search(() => ['rename /a to /b'], { runs: 2 });
+    expect(coverage).toEqual([
+      { situation: 'catch-up that restores the majority', isReached: true, sites: 1, crashedSites: 1 },
+      { situation: 'catch-up after a crash', isReached: false, sites: 0, crashedSites: 0 },
+      { situation: 'recovery of all nodes', isReached: false, sites: 0, crashedSites: 0 },
+    ]);
+  });
+});

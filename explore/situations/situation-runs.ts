@@ -1,0 +1,232 @@
+/**
+ * Reaches situations, and then breaks them, in the manner of CrashFuzz (Gao et al., ICSE 2023). A survey lists the file operations
+ * of a situation. Each later run repeats it with a crash at one of them, the rarest first. An operation that appears only in the
+ * recovery from such a crash gets a crash in turn.
+ */
+
+import { getOrInsert } from '../../checkers/group-by.ts';
+import type { IoSite, SiteVisit } from '../../harness/recording/io-sites.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import type { Random } from '../../harness/support/random.ts';
+import { nsPerMs } from '../../history/time-units.ts';
+import { FairQueue } from '../search/fair-queue.ts';
+import type { JobReport } from '../search/job.ts';
+import type { SearchSpace } from '../search/settings.ts';
+import { outageOptions } from '../search/site-faults.ts';
+import { entriesOf, lastFaultNs } from '../search/site-schedules.ts';
+import { allowedNemesesOf, type Survey, surveysOfSeries } from './series.ts';
+import { crashForms, nodesDownAt, type SiteCrash, withSiteCrash } from './site-crashes.ts';
+
+/** A kind of situation into which `explore` puts a replicated system. */
+export interface SituationCoverage {
+  /** Such as `election` or `operation defragment`. */
+  readonly situation: string;
+  /** Whether a run has injected all of its faults, and has completed its operation if it has one. */
+  readonly isReached: boolean;
+  /** The number of distinct file operations that the nodes made in it. */
+  readonly sites: number;
+  /** The number of those at which a node was crashed. */
+  readonly crashedSites: number;
+}
+
+interface Tally {
+  isReached: boolean;
+  readonly sites: Set<string>;
+  readonly crashedSites: Set<string>;
+}
+
+/** A run of the queue. */
+interface Attempt {
+  readonly survey: Survey;
+  /** The rank of its series. */
+  readonly baseRank: number;
+  /** Absent for the survey itself. */
+  readonly crash?: SiteCrash;
+}
+
+interface PlannedRun extends Attempt {
+  /** The time from which its file operations count. */
+  readonly fromNs: number;
+}
+
+/** A visit at which a node can be crashed. */
+interface Place extends Pick<SiteCrash, 'spec' | 'site' | 'visit'> {
+  readonly rank: number;
+}
+
+/** The next series begins once the attempts that remain of a series have at least this rank. */
+const ranksPerSeries = 3;
+
+/** A crash after a rename or a removal leaves the files in a state that lasts only for an instant, whereas most syncs are routine. */
+const ranksOfCalls: readonly (readonly [call: RegExp, rank: number])[] = [
+  [/^rename/, 0],
+  [/^(?:unlink|rmdir|f?truncate)/, 0.5],
+  [/sync/, 1],
+  [/./, 1.5],
+];
+
+/** These are added to the rank of a crash. */
+const demotions = {
+  /** For each other situation that has the same operation. */
+  perSituation: 0.5,
+  routine: 2,
+  temporary: 2,
+  otherNode: 0.5,
+  lessLikelyForm: 0.75,
+  inRecovery: 1,
+};
+
+/** An operation is routine if each node makes it more often than this. */
+const routineVisitsMin = 4;
+const temporaryFile = /^\S+ \/(?:tmp|dev|run)\//;
+
+/** The options with which the user chooses the load or the crashes. */
+const conflictingOptions = ['timeLimitMs', 'rate', 'burstAt', 'kill', 'restart', 'coldStart', ...outageOptions];
+
+export function hasSituations(space: SearchSpace): boolean {
+  const { base, fixed, isReplicated } = space;
+  const isLeftToSearch =
+    !base.isScenario && base.schedule === undefined && !conflictingOptions.some((name) => fixed.has(name));
+  return isReplicated === true && isLeftToSearch && allowedNemesesOf(space).includes('kill');
+}
+
+function hasReached(spec: TestSpec, { injected = [], abort }: JobReport): boolean {
+  const faults = injected.map(({ fault }) => fault);
+  const calls = faults.flatMap((fault) => (fault.f === 'end-operations' && fault.calls) || []);
+  const isDone = ({ f }: (typeof faults)[number]): boolean =>
+    f === 'operate' ? calls.some(({ ok }) => ok > 0) : faults.some((each) => each.f === f);
+  return abort === undefined && entriesOf(spec).every(({ fault }) => isDone(fault));
+}
+
+/** A trigger cannot fire until the previous fault is complete, which takes a start at least a millisecond. */
+const isInjecting = ({ injected = [] }: JobReport, atNs: number): boolean =>
+  injected.filter(({ at }) => at <= atNs).length % 2 === 1;
+
+export class SituationRuns {
+  readonly #space: SearchSpace;
+  readonly #random: Random;
+  readonly #withBoot: (spec: TestSpec, bootSeed: number) => TestSpec;
+  readonly #pending = new FairQueue<Attempt>();
+  readonly #planned = new WeakMap<TestSpec, PlannedRun>();
+  readonly #tallies = new Map<string, Tally>();
+  readonly #knownSites = new Set<string>();
+  /** The ranks of the surveys that have been planned, but not recorded. */
+  readonly #openSurveys = new Map<TestSpec, number>();
+  #series = 0;
+
+  /** @param withBoot Decides how a survey starts. The runs that repeat it start in the same way. */
+  constructor(space: SearchSpace, random: Random, withBoot: (spec: TestSpec, bootSeed: number) => TestSpec) {
+    this.#space = space;
+    this.#random = random;
+    this.#withBoot = withBoot;
+    this.#addSeries();
+  }
+
+  /** The situations in the order in which they were planned. */
+  get coverage(): readonly SituationCoverage[] {
+    return [...this.#tallies].map(([situation, { isReached, sites, crashedSites }]) => ({
+      situation,
+      isReached,
+      sites: sites.size,
+      crashedSites: crashedSites.size,
+    }));
+  }
+
+  /** Whether the surveys in progress are likely to reveal much better runs than the next. */
+  get awaitsSurveys(): boolean {
+    const { nextRank = Number.POSITIVE_INFINITY } = this.#pending;
+    return [...this.#openSurveys.values()].some((rank) => nextRank >= rank + 1);
+  }
+
+  next(): TestSpec {
+    if ((this.#pending.nextRank ?? Number.POSITIVE_INFINITY) >= ranksPerSeries * this.#series) this.#addSeries();
+    const attempt = this.#pending.take()!;
+    const { survey, crash } = attempt;
+    const { spec, restartNs } = crash
+      ? withSiteCrash(crash)
+      : { spec: this.#withBoot(survey.spec, survey.bootSeed), restartNs: undefined };
+    this.#planned.set(spec, { ...attempt, fromNs: restartNs ?? survey.situation.fromMs * nsPerMs });
+    if (crash === undefined) this.#openSurveys.set(spec, attempt.baseRank + survey.rank);
+    return spec;
+  }
+
+  record(spec: TestSpec, report: JobReport): void {
+    this.#openSurveys.delete(spec);
+    const run = this.#planned.get(spec)!;
+    const { survey, crash } = run;
+    const { sites = [], findings } = report;
+    const tally = this.#tallyOf(survey);
+    const hasCrashed = sites.some(({ name, faults }) => name === crash?.site && faults.length > 0);
+    if (crash === undefined) tally.isReached ||= hasReached(spec, report);
+    else if (hasCrashed) tally.crashedSites.add(crash.site);
+    // Further crashes would only find the same violation again.
+    if (findings.length > 0 || (crash !== undefined && !hasCrashed)) return;
+    const places = sites.flatMap((site): readonly Place[] => {
+      const visit = this.#chooseVisit(site, spec, run, report);
+      if (visit === undefined || (crash !== undefined && this.#knownSites.has(site.name))) return [];
+      return [{ spec, site: site.name, visit, rank: this.#rankOf(site, visit, run) }];
+    });
+    for (const place of places.toSorted((a, b) => a.rank - b.rank)) {
+      tally.sites.add(place.site);
+      this.#queueCrashes(run, place, report);
+    }
+    for (const { name } of sites) this.#knownSites.add(name);
+  }
+
+  #addSeries(): void {
+    const number = this.#series++;
+    const baseRank = ranksPerSeries * number;
+    for (const [index, survey] of surveysOfSeries(number, this.#space, this.#random).entries()) {
+      this.#tallyOf(survey);
+      const priority = { rank: baseRank + survey.rank, group: `surveys ${number} ${survey.rank}`, itemsPerRank: 24 };
+      this.#pending.addOnce(`survey ${number} ${index}`, { survey, baseRank }, priority);
+    }
+  }
+
+  #tallyOf({ situation }: Survey): Tally {
+    return getOrInsert(this.#tallies, situation.name, () => ({
+      isReached: false,
+      sites: new Set(),
+      crashedSites: new Set(),
+    }));
+  }
+
+  /** Returns the first visit of a file operation within the rare work, preferably one of the node that does that work. */
+  #chooseVisit({ kind, visits }: IoSite, spec: TestSpec, run: PlannedRun, report: JobReport): SiteVisit | undefined {
+    const { survey, crash, fromNs } = run;
+    const isInTime = (atNs: number): boolean =>
+      atNs >= fromNs && atNs < lastFaultNs(spec) && !isInjecting(report, atNs);
+    const usable = visits.filter(({ to, atNs }) => kind === 'step' && to === undefined && isInTime(atNs));
+    const subject = crash?.visit.from ?? survey.situation.subject;
+    return usable.find(({ from }) => from === subject) ?? usable[0];
+  }
+
+  #rankOf({ name, count }: IoSite, { from }: SiteVisit, { survey, baseRank, crash }: PlannedRun): number {
+    const { situation, stage } = survey;
+    const [call = ''] = name.split(' ');
+    const others = [...this.#tallies].filter(([other, { sites }]) => other !== situation.name && sites.has(name));
+    return (
+      baseRank +
+      survey.rank +
+      ranksOfCalls.find(([pattern]) => pattern.test(call))![1] +
+      others.length * demotions.perSituation +
+      (count > routineVisitsMin * stage.nodes.length ? demotions.routine : 0) +
+      (temporaryFile.test(name) ? demotions.temporary : 0) +
+      (from === (situation.subject ?? from) ? 0 : demotions.otherNode) +
+      (crash === undefined ? 0 : demotions.inRecovery)
+    );
+  }
+
+  #queueCrashes({ survey, baseRank }: PlannedRun, { rank, ...place }: Place, { injected = [] }: JobReport): void {
+    const { situation, stage } = survey;
+    const down = nodesDownAt(injected, place.visit.atNs);
+    // Without nodes that are down, there is no other majority to bring back.
+    const likelyForm = down.length > 0 ? 'with-peers' : 'alone';
+    for (const form of stage.nodes.length < 3 ? (['alone'] as const) : crashForms) {
+      const group = [baseRank, situation.name, form].join();
+      const priority = { rank: rank + (form === likelyForm ? 0 : demotions.lessLikelyForm), group, itemsPerRank: 4 };
+      const crash = { ...stage, ...place, down, form };
+      this.#pending.addOnce(`${group} ${place.site}`, { survey, baseRank, crash }, priority);
+    }
+  }
+}

@@ -1,0 +1,202 @@
+/**
+ * The situations into which a search puts a replicated system. They follow from what its target declares, and reach code that
+ * runs too rarely for random faults to interrupt it.
+ */
+
+import type { Random } from '../../harness/support/random.ts';
+
+export type CrashKind = 'kill' | 'lose-unfsynced';
+
+/** A schedule that leads to some rare work of the nodes. */
+export interface Situation {
+  readonly name: string;
+  /** Entries of a schedule, each with its time in milliseconds. */
+  readonly steps: readonly (readonly [atMs: number, fault: string])[];
+  /** The time at which the rare work begins. */
+  readonly fromMs: number;
+  readonly lengthMs: number;
+  /** The node that does that work, if it is known. */
+  readonly subject?: string;
+  /** The times of bursts of ops, which leave work in flight. */
+  readonly burstsMs?: readonly number[];
+  /** Default: a few ops in each phase. */
+  readonly rate?: number;
+}
+
+/** The cluster, and what a series of situations may do to it. */
+export interface Stage {
+  /** In a random order, so that a situation can take its nodes from the front. */
+  readonly nodes: readonly string[];
+  readonly crash: CrashKind;
+  /** The length of a phase, which should outlast a failover. */
+  readonly phaseMs: number;
+  /** The nemeses that the target tolerates. */
+  readonly nemeses: readonly string[];
+  readonly operations: readonly string[];
+  readonly hasPrimaries: boolean;
+  readonly upgradeTo: string | undefined;
+}
+
+/** A restart follows its crash by this much, unless the outage is the point. */
+export const restartMs = 300;
+
+/** Maintenance begins during a series of bursts, so that some writes have been applied and others have not. */
+const maintenance = { burstsMs: [240, 260, 280, 300], atMs: 310, lengthMs: 1500 };
+
+/** Repeated maintenance meets the clients' own work in any state. */
+const repetition = { everyMs: 50, lengthMs: 2000, rate: 100 };
+
+const opsOfLongAbsence = 200;
+
+const minorityOf = (nodes: readonly string[]): readonly string[] => nodes.slice(0, (nodes.length - 1) >> 1);
+
+/** A start does not wait for the node, so that a crash can interrupt it. */
+export const startOf = (nodes: readonly string[]): string => `start ${nodes.join(' ')} wait 0 ms`;
+
+function operationSituations({ nodes: [subject], operations }: Stage): readonly Situation[] {
+  const { burstsMs, atMs, lengthMs } = maintenance;
+  return operations.map((operation) => ({
+    name: `operation ${operation}`,
+    steps: [[atMs, `operate ${operation} ${subject}`]],
+    fromMs: atMs,
+    lengthMs,
+    subject: subject!,
+    burstsMs,
+  }));
+}
+
+function restartSituations({ nodes, crash, phaseMs }: Stage): readonly Situation[] {
+  const atMs = phaseMs / 2;
+  const recovery: Situation = {
+    name: 'recovery of all nodes',
+    steps: [
+      [atMs, `${crash} ${nodes.join(' ')}`],
+      [atMs + restartMs, startOf(nodes)],
+    ],
+    fromMs: atMs + restartMs,
+    lengthMs: 3 * phaseMs,
+    burstsMs: [atMs - 10],
+  };
+  if (nodes.length < 3) return [recovery];
+  const minority = minorityOf(nodes);
+  const subject = nodes[0]!;
+  const catchUp: Situation = {
+    name: 'catch-up after a crash',
+    steps: [
+      [atMs, `${crash} ${subject}`],
+      [2 * phaseMs, startOf([subject])],
+    ],
+    fromMs: 2 * phaseMs,
+    lengthMs: 4 * phaseMs,
+    subject,
+  };
+  // The subject must catch up before the cluster can serve again, and the nodes that are down have more than it does.
+  const lastMajority: Situation = {
+    name: 'catch-up that restores the majority',
+    steps: [
+      [atMs, `${crash} ${minority.join(' ')}`],
+      [2 * phaseMs, `${crash} ${nodes[minority.length]}`],
+      [3 * phaseMs, startOf([subject])],
+    ],
+    fromMs: 3 * phaseMs,
+    lengthMs: 5 * phaseMs,
+    subject,
+  };
+  return [lastMajority, catchUp, recovery];
+}
+
+function leaderSituations({ nodes, crash, phaseMs, hasPrimaries, nemeses }: Stage): readonly Situation[] {
+  if (!hasPrimaries || nodes.length < 3) return [];
+  const atMs = phaseMs / 2;
+  const election: Situation = {
+    name: 'election',
+    steps: [[atMs, `${crash} leader`]],
+    fromMs: atMs,
+    lengthMs: 3 * phaseMs,
+  };
+  const deposedLeader: Situation = {
+    name: 'return of a deposed leader',
+    steps: [
+      [atMs, 'isolate leader'],
+      [4 * phaseMs, 'heal'],
+    ],
+    fromMs: 4 * phaseMs,
+    lengthMs: 6 * phaseMs,
+    burstsMs: [atMs],
+  };
+  return nemeses.includes('partition') ? [election, deposedLeader] : [election];
+}
+
+function changeSituations({ nodes, phaseMs, nemeses, upgradeTo }: Stage): readonly Situation[] {
+  const subject = nodes[0]!;
+  const common = { fromMs: phaseMs / 2, subject };
+  const membership: Situation = {
+    ...common,
+    name: 'change of membership',
+    steps: [
+      [phaseMs / 2, `remove ${subject}`],
+      [2 * phaseMs, `add ${subject}`],
+    ],
+    lengthMs: 6 * phaseMs,
+  };
+  const upgrade: Situation = {
+    ...common,
+    name: 'upgrade',
+    steps: [[phaseMs / 2, `upgrade ${subject} to ${upgradeTo?.replaceAll(',', ' ')}`]],
+    lengthMs: 3 * phaseMs,
+  };
+  return [
+    ...(nemeses.includes('membership') && nodes.length >= 3 ? [membership] : []),
+    ...(nemeses.includes('upgrade') && upgradeTo !== undefined ? [upgrade] : []),
+  ];
+}
+
+/** Returns the situations whose file operations get crashes, the cheapest first. */
+export const situationsOf = (stage: Stage): readonly Situation[] => [
+  ...operationSituations(stage),
+  ...restartSituations(stage),
+  ...leaderSituations(stage),
+  ...changeSituations(stage),
+];
+
+/** With low tuning parameters, the other nodes have compacted their logs by the time that the subject returns. */
+export function longAbsenceOf({ nodes, crash, phaseMs }: Stage): readonly Situation[] {
+  if (nodes.length < 3) return [];
+  const subject = nodes[0]!;
+  const lengthMs = 5 * phaseMs;
+  const steps = [
+    [phaseMs / 4, `${crash} ${subject}`],
+    [3 * phaseMs, startOf([subject])],
+  ] as const;
+  const rate = Math.ceil((1000 * opsOfLongAbsence) / lengthMs);
+  return [{ name: 'catch-up after many writes', steps, fromMs: 3 * phaseMs, lengthMs, subject, rate }];
+}
+
+/** These need no crash, because an operation can break a client's guarantees by itself. */
+export const repeatedOperationsOf = ({ nodes: [subject], operations }: Stage): readonly Situation[] =>
+  operations.map((operation) => ({
+    name: `operation ${operation}`,
+    steps: [[repetition.everyMs, `operate ${operation} ${subject} every ${repetition.everyMs} ms`]],
+    fromMs: repetition.everyMs,
+    lengthMs: repetition.lengthMs,
+    subject: subject!,
+    rate: repetition.rate,
+  }));
+
+/**
+ * A short outage falls into a long one, and then the leader fails. The node that has been away longest therefore catches up from
+ * one that may have had to catch up itself. The cluster keeps its majority only with five nodes.
+ *
+ * @param short The node of the short outage. Default: any, and the other node may then return before the leader fails.
+ */
+export function overlappingOutagesOf(stage: Stage, random: Random, short?: string): Situation {
+  const { nodes, crash, phaseMs, hasPrimaries } = stage;
+  const brief = short ?? nodes[0]!;
+  const [long, other] = nodes.filter((node) => node !== brief) as [string, string];
+  const failover = `${crash} ${hasPrimaries ? 'leader' : other}`;
+  const later = short !== undefined || random.chance(1, 2) ? [failover, startOf([long])] : [startOf([long]), failover];
+  const faults = [`${crash} ${long}`, `${crash} ${brief}`, startOf([brief]), ...later];
+  const steps = faults.map((fault, index) => [(0.5 + 1.5 * index) * phaseMs, fault] as const);
+  const fromMs = steps.at(-1)![0];
+  return { name: 'overlapping outages', steps, fromMs, lengthMs: fromMs + 2 * phaseMs, subject: long };
+}
