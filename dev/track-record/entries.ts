@@ -36,13 +36,14 @@ const redis = (version: string): Release => conda('redis', version, 'redis-serve
 const postgres = (version: string): Release => conda('postgresql', version);
 const oldEtcd = conda('etcd', '3.4.3');
 /** etcd's modules have `replace` directives, which `go install` refuses. */
-const newEtcd: Release = {
+const builtEtcd = (version: string): Release => ({
   name: 'etcd',
-  version: '3.6.18',
+  version,
   origin: 'its Go module',
-  script:
-    'go mod init build && go get go.etcd.io/etcd/server/v3@v3.6.18 && CGO_ENABLED=0 go build -mod=mod -o bin/etcd go.etcd.io/etcd/server/v3',
-};
+  script: `go mod init build && go get go.etcd.io/etcd/server/v3@v${version} && CGO_ENABLED=0 go build -mod=mod -o bin/etcd go.etcd.io/etcd/server/v3`,
+});
+const newEtcd = builtEtcd('3.6.18');
+const etcdSearch = 'explore etcd --runtime sim --seed 1 --for 2m --keep-going';
 const raftStore: Release = {
   name: 'hashicorp-raft',
   version: '1.7.3',
@@ -95,6 +96,21 @@ export const entries: readonly Entry[] = [
       result:
         '`explore` finds it within its first four runs with seed 2, but not with seed 1. It shrinks to one power failure and 6 ops.',
     },
+  },
+  {
+    name: 'etcd-14685',
+    kind: 'published',
+    title: 'etcd: a crash during a defragmentation makes a member diverge',
+    about: `A defragmentation commits pending writes without the index of the last applied entry, so a member that crashes
+      then applies them twice ([issue 14685](https://github.com/etcd-io/etcd/issues/14685)). The finding is a kill during
+      a defragmentation, after which that member's digest differs. The search's situations were tuned with this bug known.`,
+    command: etcdSearch,
+    affected: builtEtcd('3.5.2'),
+    onAffected:
+      'found with the seeds 1 to 3, within a minute with one worker. Each search found `etcd-14370` first.',
+    fixed: builtEtcd('3.5.6'),
+    onFixed: 'the three runs that fail on 3.5.2 are valid.',
+    simulated: { command: etcdSearch, result: 'it shrinks to one defragmentation and one kill.' },
   },
   {
     name: 'etcd-18089',
@@ -192,10 +208,17 @@ export const entries: readonly Entry[] = [
       [ZOOKEEPER-4785](https://github.com/apache/zookeeper/pull/2111) concern the same asynchronous logging, so the three
       count once.`,
     command: 'zookeeper --runtime namespace --schedule docs/examples/zookeeper-unsynced-epoch.yaml --seed 1',
+    foundBy: 'a schedule; in the simulator, `explore` without hints',
     affected: maven('zookeeper', '3.9.1'),
-    onAffected: 'found in 1 of 1 runs, which took 44 s. Without hints, `explore` missed it in 10 minutes and 20 runs.',
+    onAffected:
+      'found in 1 of 1 runs, which took 44 s. With real processes, `explore` missed it in 10 minutes and 20 runs.',
     fixed: maven('zookeeper', '3.9.2'),
     onFixed: 'valid in 1 of 1 runs.',
+    simulated: {
+      command: 'explore zookeeper --runtime sim --seed 1 --for 5m',
+      result: `\`explore\` finds it with the seeds 1 to 3, within two minutes with one worker, and names the rename of
+        \`currentEpoch\` as the cause. The search's situations were tuned with this bug known.`,
+    },
   },
   {
     name: 'hashicorp-raft-697',

@@ -94,9 +94,12 @@ export class FindingExplainer implements Explainer {
       results: { ...results, ...(headline && { headline }), trace: this.explanation.trace },
     };
     const steps = this.#programSteps;
-    if (steps === undefined || !isApplicationRun(outcome)) return traced;
-    const { withCause } = await import('./application-cause.ts');
-    return withCause(traced, steps, registry, signal).catch((error) => {
+    const isOfApplication = isApplicationRun(outcome);
+    if (steps === undefined || (!isOfApplication && isSmallest === undefined)) return traced;
+    const withExperiments = isOfApplication
+      ? (await import('./application-cause.ts')).withCause
+      : (await import('./cluster-cause.ts')).withCrashWindow;
+    return withExperiments(traced, steps, registry, signal).catch((error) => {
       broadcast('warning', `ftest could not look for the cause of the failure: ${error}`);
       return traced;
     });

@@ -1,0 +1,92 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { temporaryFolder } from './testing/ftest.ts';
+import { ftestHere } from './testing/here.ts';
+
+const cwd = temporaryFolder();
+
+// A native server. The compaction of its faulty release removes the old file before the new one has its name.
+writeFileSync(
+  join(cwd, 'server.py'),
+  String.raw`import os, socket, sys
+file = os.environ['DATA'] + '/items'
+def save(path, mode, text):
+    with open(path, mode) as output:
+        output.write(text)
+        output.flush()
+        os.fsync(output.fileno())
+if not os.path.exists(file):
+    print('created an empty store', flush=True)
+    save(file, 'w', '')
+items = open(file).read()
+listener = socket.create_server(('', 80))
+while True:
+    with listener.accept()[0] as connection, connection.makefile() as request:
+        path = ''.join(request.readline().split(' ')[1:2])[1:]
+        while request.readline().strip():
+            pass
+        if path == 'compact':
+            print('compacting the store', flush=True)
+            save(file + '.new', 'w', items)
+            if sys.argv[1] == 'faulty':
+                os.unlink(file)
+            os.rename(file + '.new', file)
+        elif path:
+            save(file, 'a', ',' + path)
+            items += ',' + path
+        try:
+            connection.sendall(('HTTP/1.0 200 OK\r\n\r\n[%s]' % items[1:]).encode())
+        except OSError:
+            pass
+`,
+);
+writeFileSync(
+  join(cwd, 'ftest.config.mjs'),
+  `import { defineConfig, defineTarget } from 'ftest';
+const call = async ({ address }, path, signal) => (await fetch('http://' + address + '/' + path, { signal })).json();
+const set = ({ endpoint }) => ({
+  close() {},
+  async invoke({ f, value }, signal) {
+    const items = await call(endpoint, f === 'add' ? value : '', signal);
+    return { type: 'ok', value: f === 'add' ? value : items };
+  },
+});
+const release = (name) => defineTarget({
+  name, defaultWorkload: 'set', sizes: [1], clientPorts: [80], peerPorts: [81], clients: { set },
+  guarantees: [{ property: 'set', under: ['kill', 'operate'] }],
+  operations: [{ name: 'compact', summary: 'Rewrites the file.', run: (endpoint, signal) => call(endpoint, 'compact', signal) }],
+  plan: ({ folder }) => ({ command: ['/usr/bin/python3', '-S', 'server.py', name], environment: { DATA: folder }, volumes: [folder] }),
+});
+export default defineConfig({ targets: [release('faulty'), release('fixed')] });`,
+);
+
+const explore = (target, ...options) =>
+  ftestHere(['explore', target, '--runtime', 'sim', '--workload', 'set', '--seed', '1', '--rounds', '2', ...options], {
+    cwd,
+  });
+
+test('a search crashes an operation between two system calls, and confirms that window', async () => {
+  const { stdout, stderr, code } = await explore('faulty', '--workers', '1', '--shrink-for', '0.1');
+  expect(code, stderr).toBe(1);
+  const explanation = [
+    /Cause: n1 is killed at .*, directly after:\n {2}unlink \S+\/items\n/,
+    /Its next file operation would have been:\n {2}rename \S+\/items.new to \S+\/items\n/,
+    /Confirmed: the run passes if the crash comes 1 file operation earlier, after:\n {2}fsync \S+\/items.new\n/,
+    /Confirmed: the run passes if the crash comes 1 file operation later, after:\n {2}rename .*\n/,
+    /Before the crash, n1 logged:\n {2}compacting the store\n/,
+    /After the crash, only the failing run logs:\n {2}n1: created an empty store\n/,
+  ];
+  expect(stdout).toMatch(new RegExp(explanation.map(({ source }) => source).join('')));
+
+  const [, report] = /^ {2}report +(.*)$/m.exec(stdout);
+  expect(readFileSync(join(cwd, report), 'utf8')).toMatch(/<h3>The crash<\/h3>.*Cause: n1 is killed/);
+  const [, command] = /^ {2}reproduce .*? faulty (.*)$/m.exec(stdout);
+  expect((await ftestHere(['faulty', ...command.split(' '), '--no-report'], { cwd })).code).toBe(1);
+});
+
+test('the fixed release survives those crashes, and the summary lists the situations', async () => {
+  const { stdout, stderr, code } = await explore('fixed', '--workers', '1', '--no-report');
+  expect(code, stdout + stderr).toBe(0);
+  expect(stdout).toMatch(/The runs reached \d of 2 situations:\n {2}operation compact +crashed at [1-9] of \d file op/);
+});

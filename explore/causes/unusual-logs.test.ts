@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest';
+import { messageOf, rareLogsOf, unusualLogsOf } from './unusual-logs.ts';
+
+const logs = (...texts) => texts.map((text) => ({ kind: 'log', from: 'n1', sentNs: 0, text }));
+const textsOf = (steps) => steps.map(({ text }) => text);
+
+test.each([
+  ['{"level":"info","ts":"2026-01-01T00:00:06.531Z","msg":"store restored","revision":5}', 'store restored'],
+  ['[Peer[myid=3](plain=0.0.0.0:2181)] WARN org.example.quorum.Learner - Truncating log', 'Truncating log'],
+  ['[7] 2026/01/01 00:00:01.123456 [INF] Restored 4 messages', 'Restored 4 messages'],
+  ['recovery is done', 'recovery is done'],
+])('the message of %s has no prefix', (line, message) => {
+  expect(messageOf(line)).toBe(message);
+});
+
+test('a line is unusual only if no passing run has one of its kind', () => {
+  const failing = logs('elected in term 4', 'truncated the log to 17', 'truncated the log to 12');
+  expect(textsOf(unusualLogsOf(failing, logs('elected in term 9'), 6))).toEqual(['truncated the log to 17']);
+});
+
+test('warnings are kept if there are too many lines, and the order stays', () => {
+  const failing = logs('opened the store', 'joined the group', 'WARN digests differ');
+  expect(textsOf(unusualLogsOf(failing, [], 2))).toEqual(['opened the store', 'WARN digests differ']);
+});
+
+test('routine lines are not among the rare ones', () => {
+  const polls = Array.from({ length: 20 }, (_, port) => `status request from port ${port}`);
+  expect(textsOf(rareLogsOf(logs('installing a snapshot', ...polls)))).toEqual(['installing a snapshot']);
+});
