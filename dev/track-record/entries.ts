@@ -106,8 +106,7 @@ export const entries: readonly Entry[] = [
       a defragmentation, after which that member's digest differs. The search's situations were tuned with this bug known.`,
     command: etcdSearch,
     affected: builtEtcd('3.5.2'),
-    onAffected:
-      'found with the seeds 1 to 3, within a minute with one worker. Each search found `etcd-14370` first.',
+    onAffected: 'found with the seeds 1 to 3, within a minute with one worker. Each search found `etcd-14370` first.',
     fixed: builtEtcd('3.5.6'),
     onFixed: 'the three runs that fail on 3.5.2 are valid.',
     simulated: { command: etcdSearch, result: 'it shrinks to one defragmentation and one kill.' },
@@ -181,6 +180,11 @@ export const entries: readonly Entry[] = [
     fixed: nats('2.10.23'),
     onFixed:
       'no violation in a search of 5 minutes and 9 runs, nor in one run with `--nemesis kill --kill all` that fails on 2.10.22.',
+    simulated: {
+      command: 'explore nats --runtime sim --seed 1 --for 2m',
+      result:
+        '`explore` finds it within a minute with seed 1, in the recovery of all nodes. That run is valid on 2.10.23.',
+    },
   },
   {
     name: 'zookeeper-4925',
@@ -191,10 +195,16 @@ export const entries: readonly Entry[] = [
       follows that description. The leader logs that it synchronizes n1 from its \`committedLog\`, n1 logs a digest
       mismatch, and n1's final read lacks acknowledged elements.`,
     command: 'zookeeper --runtime namespace --schedule docs/examples/zookeeper-stale-leader.yaml --seed 1',
+    foundBy: 'a schedule; in the simulator, `explore` without hints',
     affected: maven('zookeeper', '3.9.3'),
     onAffected: 'found in 2 of 2 runs, which took about 40 s each.',
     fixed: maven('zookeeper', '3.9.4'),
     onFixed: 'valid in 2 of 2 runs.',
+    simulated: {
+      command: 'explore zookeeper --runtime sim --seed 1 --for 10m',
+      result: `\`explore\` finds it within five minutes with seed 1 and one worker, in overlapping outages. That run is valid
+        on 3.9.4. The choice of nodes in that situation was tuned with this bug known.`,
+    },
   },
   {
     name: 'zookeeper-4643',
