@@ -61,6 +61,13 @@ test('a commit is held if the other request may wait for it after a stale read',
   expect(firstStageOf(course(onA), course(waitsLate, 'read a'))).toContain('0 commit');
 });
 
+test('a commit is held if an equal response may hide that a write has met other rows', () => {
+  const replaces = transaction(statement('delete a', { verb: 'delete', writes: ['a'] }), insert('a'));
+  expect(firstStageOf(course(replaces), course(replaces))).toContain('0 commit');
+  const copies = transaction({ ...insert('a'), reads: ['b'] });
+  expect(firstStageOf(course(copies), course(onB))).toEqual(['0 commit']);
+});
+
 test('a hold between two commits stays, because the other request sees a state that no serial run has', () => {
   const twoSteps = [read('a'), insert('a'), insert('c')];
   expect(firstStageOf(course(twoSteps), course(onB))).toEqual(['0 insert c']);

@@ -17,7 +17,7 @@ export interface Course {
 }
 
 interface Step extends Point {
-  /** Whether the other request may change its response. */
+  /** Whether the other request may change its response or its effect. */
   readonly isAffected: boolean;
 }
 
@@ -28,6 +28,10 @@ function fromFirstWrite(steps: readonly Step[]): readonly Step[] {
   return start < 0 ? [] : steps.slice(start);
 }
 
+/** The response to a write does not show which rows it has read, or which ones its condition has selected. */
+const hiddenReadsOf = (statement: Statement): Statement['reads'] =>
+  isWrite(statement) ? [...statement.reads, ...(statement.verb === 'insert' ? [] : statement.writes)] : [];
+
 function stepsOf({ asFirst, asSecond }: Course, other: Course): readonly Step[] {
   const { writes } = resourcesOf([...other.asFirst, ...other.asSecond]);
   const keyOf = ({ skip, site }: Point): string => `${skip} ${site}`;
@@ -35,7 +39,8 @@ function stepsOf({ asFirst, asSecond }: Course, other: Course): readonly Step[] 
   const points = pointsOf(asFirst);
   const firstWrite = points.findIndex(isWrite);
   return points.map((point, index) => {
-    if (point.responseDigest === undefined) return { ...point, isAffected: true };
+    if (point.responseDigest === undefined || overlaps(hiddenReadsOf(point), writes))
+      return { ...point, isAffected: true };
     if (point.responseDigest === digests.get(keyOf(point))) return { ...point, isAffected: false };
     // Only the request that runs first sets up a connection, and a request's own rows have the time of their run.
     const mayDifferAnyway = !digests.has(keyOf(point)) || (firstWrite >= 0 && index >= firstWrite);
