@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { isThorough } from '../dev/testing/cases.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
 
@@ -67,7 +68,7 @@ const explore = (target, ...options) =>
   });
 
 test('a search crashes an operation between two system calls, and confirms that window', async () => {
-  const { stdout, stderr, code } = await explore('faulty', '--workers', '1', '--shrink-for', '0.1');
+  const { stdout, stderr, code } = await explore('faulty', '--workers', '1', '--keep-going', '--shrink-for', '0.1');
   expect(code, stderr).toBe(1);
   const explanation = [
     /Cause: n1 is killed at .*, directly after:\n {2}unlink \S+\/items\n/,
@@ -78,6 +79,7 @@ test('a search crashes an operation between two system calls, and confirms that 
     /After the crash, only the failing run logs:\n {2}n1: created an empty store\n/,
   ];
   expect(stdout).toMatch(new RegExp(explanation.map(({ source }) => source).join('')));
+  expect(stdout).toMatch(/The runs reached 2 of 2 situations:\n {2}operation compact +crashed at [1-9] of \d file op/);
 
   const [, report] = /^ {2}report +(.*)$/m.exec(stdout);
   expect(readFileSync(join(cwd, report), 'utf8')).toMatch(/<h3>The crash<\/h3>.*Cause: n1 is killed/);
@@ -85,8 +87,8 @@ test('a search crashes an operation between two system calls, and confirms that 
   expect((await ftestHere(['faulty', ...command.split(' '), '--no-report'], { cwd })).code).toBe(1);
 });
 
-test('the fixed release survives those crashes, and the summary lists the situations', async () => {
+test.runIf(isThorough)('the fixed release survives those crashes', async () => {
   const { stdout, stderr, code } = await explore('fixed', '--workers', '1', '--no-report');
   expect(code, stdout + stderr).toBe(0);
-  expect(stdout).toMatch(/The runs reached \d of 2 situations:\n {2}operation compact +crashed at [1-9] of \d file op/);
+  expect(stdout).toMatch(/operation compact +crashed at [1-9] of \d file op/);
 });
