@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 
 /**
  * Hashes the response to each statement on one connection, so that two runs can be compared without keeping their results.
- * Statements that are in flight together get no digest, because their responses cannot be told apart without decoding.
+ * Statements that are in flight together get no digest, because their responses cannot be distinguished without decoding.
  */
 export class ResponseDigest {
   readonly #onDigest: (number: number, digest: string) => void;
