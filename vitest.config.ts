@@ -26,7 +26,7 @@ const native = [
   'cli/holds.test.ts',
   'cli/commands/init/check-app.test.ts',
   'cli/{rules,situations}.test.ts',
-  'engine/simulator/move-to-supervisor.test.ts',
+  'engine/simulator/{move-to-supervisor,yield-points}.test.ts',
   'runtime/user-tests/command-scenario.test.ts',
   'engine/races/{generated-services,harvest,harvest-workers,inside-statements,jobs,long-test,queues,ranking,search,search-order,shortcuts,kinds-search,shared-connection-search}.test.ts',
   'runtime/races/data/{contract,mysql-candidates}.test.ts',

@@ -76,13 +76,15 @@ test('a search crashes an operation between two system calls, and confirms that 
     /Confirmed: the run passes if the crash comes 1 file operation earlier, after:\n {2}fsync \S+\/items.new\n/,
     /Confirmed: the run passes if the crash comes 1 file operation later, after:\n {2}rename .*\n/,
     /Before the crash, n1 logged:\n {2}compacting the store\n/,
-    /After the crash, only the failing run logs:\n {2}n1: created an empty store\n/,
+    /Compared with \d similar runs that pass, only the failing run logs:\n {2}\S+ s n1: created an empty store\n/,
   ];
   expect(stdout).toMatch(new RegExp(explanation.map(({ source }) => source).join('')));
-  expect(stdout).toMatch(/The runs reached 2 of 2 situations:\n {2}operation compact +crashed at [1-9] of \d file op/);
+  expect(stdout).toMatch(
+    /The runs reached [23] of 3 situations:\n {2}operation compact +crashed at [1-9] of \d file op/,
+  );
 
   const [, report] = /^ {2}report +(.*)$/m.exec(stdout);
-  expect(readFileSync(join(cwd, report), 'utf8')).toMatch(/<h3>The crash<\/h3>.*Cause: n1 is killed/);
+  expect(readFileSync(join(cwd, report), 'utf8')).toMatch(/<h3>Experiments<\/h3>.*Cause: n1 is killed/);
   const [, command] = /^ {2}reproduce .*? faulty (.*)$/m.exec(stdout);
   expect((await ftestHere(['faulty', ...command.split(' '), '--no-report'], { cwd })).code).toBe(1);
 });

@@ -60,6 +60,8 @@ export interface TargetOption {
   readonly values: readonly string[];
   /** A description of what the option changes. */
   readonly summary: string;
+  /** Whether a search in the simulator also tries the other values. None of them may weaken a guarantee. */
+  readonly isExplored?: boolean;
 }
 
 /** An option of a state machine, which is stored in its configuration. */

@@ -1,11 +1,15 @@
-/** Connects the search for the window of a cluster's crash to the simulator. */
+/** Connects the experiments that explain a cluster's finding to the simulator. */
 
-import { findCrashWindow, type Repeat, type SteppedRun } from '../../explore/causes/crash-window-search.ts';
+import { findCrashWindow } from '../../explore/causes/crash-window-search.ts';
+import type { Repeat, SteppedRun } from '../../explore/causes/experiments.ts';
+import { compareLogs } from '../../explore/causes/passing-neighbours.ts';
+import { entriesOf } from '../../explore/search/site-schedules.ts';
 import { isSameViolation, violationOf } from '../../explore/search/violation.ts';
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import { unrecorded } from '../../harness/run/memory-journal.ts';
 import { faultOpsOf } from '../../harness/spec/fault.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
+import { hasOnlyNativeNodes } from '../../reports/explain/cluster-cause-text.ts';
 import { performUnwatched, type TestedRun } from '../runs/perform.ts';
 
 const steppedRunOf = ({ history }: TestedRun, steps: readonly ProgramStep[]): SteppedRun => ({
@@ -13,8 +17,8 @@ const steppedRunOf = ({ history }: TestedRun, steps: readonly ProgramStep[]): St
   faults: faultOpsOf(history).map(({ time, value }) => ({ at: time, fault: value })),
 });
 
-/** Adds the window to a failed run in which a file operation has triggered a crash. Aborting ends the experiments. */
-export async function withCrashWindow(
+/** Adds the window of its crash and a comparison of logs to a failed run. Aborting ends the experiments. */
+export async function withClusterCause(
   outcome: TestedRun,
   recorded: readonly ProgramStep[],
   registry: Registry,
@@ -23,6 +27,9 @@ export async function withCrashWindow(
   const { spec, results } = outcome;
   const violation = violationOf(results);
   if (violation === undefined || results.checkers.determinism !== undefined) return outcome;
+  const hasTriggeredFault = entriesOf(spec).some(({ trigger }) => trigger?.startsWith('io:'));
+  if (!hasTriggeredFault && !hasOnlyNativeNodes(results)) return outcome;
+  const passing: SteppedRun[] = [];
   const repeat: Repeat = async (changed) => {
     if (signal?.aborted) return undefined;
     let steps: readonly ProgramStep[] = [];
@@ -33,12 +40,19 @@ export async function withCrashWindow(
     // The finding stands even if the system cannot cope with an experiment.
     const run = await performUnwatched(changed, registry, journal, signal).catch(() => undefined);
     if (run === undefined || signal?.aborted) return undefined;
-    return {
-      ...steppedRunOf(run, steps),
-      hasPassed: run.results.valid === true,
-      hasFailed: isSameViolation(violation, violationOf(run.results)),
-    };
+    const stepped = steppedRunOf(run, steps);
+    const hasPassed = run.results.valid === true;
+    if (hasPassed) passing.push(stepped);
+    return { ...stepped, hasPassed, hasFailed: isSameViolation(violation, violationOf(run.results)) };
   };
-  const crashWindow = await findCrashWindow(spec, steppedRunOf(outcome, recorded), repeat);
-  return crashWindow === undefined ? outcome : { ...outcome, results: { ...results, crashWindow } };
+  const failing = steppedRunOf(outcome, recorded);
+  const crashWindow = await findCrashWindow(spec, failing, repeat);
+  const logComparison =
+    crashWindow !== undefined || hasOnlyNativeNodes(results)
+      ? await compareLogs(spec, failing, passing, repeat)
+      : undefined;
+  return {
+    ...outcome,
+    results: { ...results, ...(crashWindow && { crashWindow }), ...(logComparison && { logComparison }) },
+  };
 }

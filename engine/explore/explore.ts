@@ -15,7 +15,7 @@ import { type Controls, type Session, splitControls } from '../progress.ts';
 import { checkQueueable } from '../runs/run-many.ts';
 import { checkStore } from '../runs/writable.ts';
 import { withCheckpoints } from '../simulator/checkpoints.ts';
-import { withSupervisorIfNeeded } from '../simulator/move-to-supervisor.ts';
+import { withRestarts } from '../simulator/restarts.ts';
 import type { Parts } from '../spec/parts.ts';
 import { type PreparedTest, prepareTest } from '../spec/prepare-test.ts';
 import { type ExploreFinding, type ExploreResults, resultsOf } from './explore-results.ts';
@@ -50,7 +50,7 @@ const snapshotEveryMs = 250;
 export async function explore<State, Config, B extends Body, D extends Description>(
   input: ExploreOptions<State, Config, B, D> | ProgramExploreOptions,
 ): Promise<ExploreResults> {
-  return withSupervisorIfNeeded(...splitControls(input), async (session, fields) => {
+  return withRestarts(...splitControls(input), async (session, fields) => {
     const prepared = await prepareTest('explore', fields);
     return withCheckpoints(prepared.spec, prepared.registry, (isAvailable) =>
       searchAndShrink(prepared, session, isAvailable && prepared.options.checkpoints),

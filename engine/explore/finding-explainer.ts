@@ -98,7 +98,7 @@ export class FindingExplainer implements Explainer {
     if (steps === undefined || (!isOfApplication && isSmallest === undefined)) return traced;
     const withExperiments = isOfApplication
       ? (await import('./application-cause.ts')).withCause
-      : (await import('./cluster-cause.ts')).withCrashWindow;
+      : (await import('./cluster-cause.ts')).withClusterCause;
     return withExperiments(traced, steps, registry, signal).catch((error) => {
       broadcast('warning', `ftest could not look for the cause of the failure: ${error}`);
       return traced;

@@ -12,7 +12,7 @@ import { isFaultOp } from '../../harness/spec/fault.ts';
 import { displayText, plural } from '../../history/display.ts';
 import { renderApplicationSummary } from '../../reports/application/application-terminal.ts';
 import { isApplicationRun } from '../../reports/application/run-text.ts';
-import { describeCrashWindow } from '../../reports/explain/crash-window-text.ts';
+import { describeClusterCause, hasOnlyNativeNodes } from '../../reports/explain/cluster-cause-text.ts';
 import type { Terminal } from '../../reports/terminal/summary-writer.ts';
 import { renderSummary } from '../../reports/terminal/terminal.ts';
 import type { TestedRun } from '../runs/perform.ts';
@@ -49,13 +49,13 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
     ...(trace.length === 0 ? ['The violation needs no ops and no faults.'] : trace),
     ...(outcome === undefined ? [`Then the run ends in an error: ${displayText(violation.reason)}`] : []),
   ];
-  const crashWindow = outcome?.results.crashWindow;
-  // The trace of a native server has little more than its logs, and the summary names the file that has it.
-  const hasTrace = crashWindow === undefined || Object.keys(outcome?.results.cost?.nodejsStarts ?? {}).length > 0;
+  const cause = describeClusterCause(outcome?.results ?? {});
+  // The summary names the file that has the trace.
+  const hasTrace = cause.length === 0 || !hasOnlyNativeNodes(outcome!.results);
   const traceLines = [
     hasTrace ? 'Trace:' : 'Faults:',
     ...(hasTrace ? events : spec.schedule!.faults.map(displayText)).map((sentence) => `  ${sentence}`),
-    ...(crashWindow === undefined ? [] : describeCrashWindow(crashWindow)),
+    ...cause,
     ...describeHalfOpen(outcome?.results.halfOpenConnections),
     ...causeOf(small),
     ...diskModelNeeded(small),

@@ -12,7 +12,7 @@ import { packError, unpackError } from '../../harness/support/worker-pool.ts';
 import type { SearchSnapshot } from '../../reports/terminal/search-progress.ts';
 import type { Options } from '../options/table.ts';
 import type { Session } from '../progress.ts';
-import { callsForSupervisor } from '../simulator/move-to-supervisor.ts';
+import { restartAfter } from '../simulator/restarts.ts';
 import { AbortedRuns } from './aborted-runs.ts';
 import { storedCommandOf } from './shrink-finding.ts';
 import { StallDetector } from './stall-detector.ts';
@@ -171,7 +171,7 @@ export class Search {
       const report = (await this.#workers.run({ job }, this.#signal)) as JobReport;
       const abortedBy = report.abort?.error && unpackError(report.abort.error);
       // A search that already has its finding does not start again.
-      if (callsForSupervisor(abortedBy) && (this.foundAfterMs.size === 0 || this.#options.keepGoing)) throw abortedBy;
+      if (restartAfter(abortedBy) && (this.foundAfterMs.size === 0 || this.#options.keepGoing)) throw abortedBy;
       feedback?.record(job, report);
       return report;
     } catch (error) {

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { firstDifference } from '../../explore/search/determinism.ts';
 import type { Finding, JobReport } from '../../explore/search/job.ts';
+import { exploredOptionsOf } from '../../explore/search/settings.ts';
 import { delaysPastHeal } from '../../explore/search/site-schedules.ts';
 import type { Violation } from '../../explore/search/violation.ts';
 import { violationOf } from '../../explore/search/violation.ts';
@@ -107,7 +108,7 @@ function shrinkerOf(
   const recordings = new WeakMap<TestSpec, RecordedSchedule | undefined>();
   return {
     width: workers.width,
-    tuningParameters: system && tuningParametersOf(system).map(({ name }) => name),
+    tuningParameters: system && [...tuningParametersOf(system), ...exploredOptionsOf(system)].map(({ name }) => name),
     isOver,
     workloadForExplicitOps: (name) => workloadForExplicitOps(name, finding.spec, registry),
     record: async (spec) =>

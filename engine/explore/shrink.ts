@@ -20,7 +20,7 @@ import { type LibraryOptions, withDefaults } from '../options/table.ts';
 import { type Controls, type Session, splitControls } from '../progress.ts';
 import { checkStore } from '../runs/writable.ts';
 import { withCheckpoints } from '../simulator/checkpoints.ts';
-import { withSupervisedSpecIfNeeded } from '../simulator/move-to-supervisor.ts';
+import { withRestartsOfSpec } from '../simulator/restarts.ts';
 import { openRun, type StoredRunInput, withGivenCommand } from '../spec/parts.ts';
 import { realShrinkMs, shrinkRealRun } from './real-finding.ts';
 import { RealRuns } from './real-runs.ts';
@@ -102,7 +102,7 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
     return { small, stored };
   };
   const { small, stored } = await withCheckpoints(spec, registry, () =>
-    withSupervisedSpecIfNeeded(session, spec, shrinkSimulated),
+    withRestartsOfSpec(session, spec, shrinkSimulated),
   );
   if (stored.violation?.checker !== violation.checker) {
     const reason = stored.violation?.reason ?? 'check whether the target or ftest has changed since the run';

@@ -390,6 +390,13 @@ const rows = {
     commands: ['test', 'bin', 'explore', 'races'],
     misuse: needsSimulatedPrograms,
   },
+  yieldAt: {
+    flags: '--yield-at <addresses>',
+    group: 'Target',
+    help: 'instructions at which a looping thread loses its turn; ftest adds this if a loop without system calls does not end',
+    commands: ['test', 'bin', 'explore', 'races'],
+    misuse: needsSimulatedPrograms,
+  },
   warmUpMs: {
     flags: '--warm-up <s>',
     group: 'Target',

@@ -30,6 +30,7 @@ const testFields = [
   'harOrigin',
   'runtime',
   'supervised',
+  'yieldAt',
   'nodes',
   'targetOption',
   'audit',

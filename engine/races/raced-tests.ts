@@ -50,8 +50,9 @@ export function racedTestOf({ spec: given, registry, test }: Prepared): RacedTes
 }
 
 const runsIn = (runtime: TestSpec['runtime'], { spec, registry }: Prepared): boolean =>
-  unlessRejected(() => resolveTest(withOptions({ ...spec, runtime }, { supervised: undefined }), registry)) !==
-  undefined;
+  unlessRejected(() =>
+    resolveTest(withOptions({ ...spec, runtime }, { supervised: undefined, yieldAt: undefined }), registry),
+  ) !== undefined;
 
 export const runsAsProcesses = (prepared: Prepared): boolean => runsIn('process', prepared);
 

@@ -67,7 +67,8 @@ export async function races(input: RacesOptions): Promise<RaceResults> {
         emit,
       },
     );
-    const moved = { ...given, supervised: specOptions(spec).supervised };
+    const { supervised, yieldAt } = specOptions(spec);
+    const moved = { ...given, supervised, yieldAt };
     return await concludeSearch(
       found,
       {

@@ -12,7 +12,7 @@ import { describeOrder } from '../../reports/races/races-text.ts';
 import type { GivenOptions } from '../options/table.ts';
 import type { Session } from '../progress.ts';
 import { withCheckpoints } from '../simulator/checkpoints.ts';
-import { withSupervisorIfNeeded } from '../simulator/move-to-supervisor.ts';
+import { withRestarts } from '../simulator/restarts.ts';
 import { OrderFile } from './order-file.ts';
 import { imageFactsOf, prepareRaces, runsAsProcesses } from './raced-tests.ts';
 import { startSearchPool } from './search-pool.ts';
@@ -21,7 +21,7 @@ const progressEveryMs = 250;
 
 /** Resolves with the results so far if the session's signal aborts. Throws a SpecError for invalid input. */
 export const searchRaces = (input: object, settings: RaceSettings, session: Session): ReturnType<typeof searchOnce> =>
-  withSupervisorIfNeeded(session, input, (each, options) => searchOnce(options, settings, each));
+  withRestarts(session, input, (each, options) => searchOnce(options, settings, each));
 
 async function searchOnce(
   input: object & Pick<GivenOptions<'races'>, 'test' | 'harvest'>,

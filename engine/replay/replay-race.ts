@@ -37,6 +37,7 @@ export async function replayRace(
     config: config ?? options.config,
     runtime: runtime ?? options.runtime,
     supervised: (runtime ?? 'sim') === 'sim' ? options.supervised : undefined,
+    yieldAt: (runtime ?? 'sim') === 'sim' ? options.yieldAt : undefined,
     imageArchive: (runtime ?? 'sim') === 'sim' ? options.imageArchive : undefined,
     test,
     harvest,

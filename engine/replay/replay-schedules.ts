@@ -13,7 +13,7 @@ import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { describeMissingVariables } from '../../harness/systems/stack.ts';
 import type { Session } from '../progress.ts';
 import { type RunPool, startRunPool } from '../runs/run-pool.ts';
-import { withSupervisedSpecIfNeeded } from '../simulator/move-to-supervisor.ts';
+import { withRestartsOfSpec } from '../simulator/restarts.ts';
 import type { Parts, Subject } from '../spec/parts.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
 import { repeatFaults, reproduceViolation } from './reproduce-violation.ts';
@@ -103,7 +103,7 @@ async function replayFile(
     const missing = describeMissingVariables(subject.registry.targets.get(subject.spec.target), subject.spec);
     if (missing !== undefined) return { file, valid: 'unknown', error: missing };
     const pool = subject.isLocal ? startRunPool(1, subject.registry) : workers;
-    return await withSupervisedSpecIfNeeded(session, subject.spec, async ({ emit }, spec) => {
+    return await withRestartsOfSpec(session, subject.spec, async ({ emit }, spec) => {
       await emit({ type: 'start', spec });
       const reproduction = capabilitiesOf(spec.runtime).deterministic
         ? await reproduceViolation({ ...subject, spec }, pool, signal)

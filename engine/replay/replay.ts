@@ -28,7 +28,7 @@ import { isFindingFile } from '../races/finding-file.ts';
 import { filesBelow } from '../runs/files-below.ts';
 import { perform } from '../runs/perform.ts';
 import { scheduledTestOf } from '../runs/run-schedule.ts';
-import { withSupervisedSpecIfNeeded } from '../simulator/move-to-supervisor.ts';
+import { withRestartsOfSpec } from '../simulator/restarts.ts';
 import { openRun, requiredPath, type StoredRunInput, type Subject, withGivenCommand } from '../spec/parts.ts';
 import { imageDigestsIn } from '../spec/test-images.ts';
 import { build, version } from '../version.ts';
@@ -150,7 +150,7 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
     const message = displayText(`since the run was stored, the image ${name} has changed; it was ${digest}`);
     await session.emit({ type: 'notice', message });
   }
-  const { results, transcript, comparison } = await withSupervisedSpecIfNeeded(session, spec, async (_, each) => {
+  const { results, transcript, comparison } = await withRestartsOfSpec(session, spec, async (_, each) => {
     const journal = new Comparison(stored);
     const repeated = inspect
       ? await (await import('./inspect.ts')).performInDebugger(

@@ -14,7 +14,7 @@ import type { Description } from '../../node-contract/node.ts';
 import type { LibraryOptions, Options } from '../options/table.ts';
 import { type Session, splitControls } from '../progress.ts';
 import { withCheckpoints } from '../simulator/checkpoints.ts';
-import { withSupervisorIfNeeded } from '../simulator/move-to-supervisor.ts';
+import { withRestarts } from '../simulator/restarts.ts';
 import type { Subject } from '../spec/parts.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
 import type { TestedRun } from './perform.ts';
@@ -56,7 +56,7 @@ interface RunsOptions extends Options<'test'> {
 export async function runMany<State, Config, B extends Body, D extends Description>(
   input: RunManyOptions<State, Config, B, D>,
 ): Promise<RunsResults | ShardResults> {
-  return withSupervisorIfNeeded(...splitControls(input), runSeeds);
+  return withRestarts(...splitControls(input), runSeeds);
 }
 
 async function runSeeds(session: Session, fields: object): Promise<RunsResults | ShardResults> {
@@ -105,8 +105,11 @@ async function runSeeds(session: Session, fields: object): Promise<RunsResults |
   });
   if (junit !== undefined) writeRunsJunit(junit, subject.spec, each, results);
   if (shard === undefined) return results;
-  // Only some shards may have needed the supervisor.
-  const wholeSpec = withOptions({ ...subject.spec, seed: options.seed! }, { supervised: undefined });
+  // Only some shards may have needed these options.
+  const wholeSpec = withOptions(
+    { ...subject.spec, seed: options.seed! },
+    { supervised: undefined, yieldAt: undefined },
+  );
   const wholeTest = { spec: wholeSpec, runs: options.runs!, keepGoing };
   const shardResults = { ...results, shard: { ...readShard(shard), ...wholeTest, store: options.store, each } };
   storeShard(shardResults);

@@ -17,7 +17,7 @@ import { ProgressTracker } from '../../reports/terminal/progress.ts';
 import { warn } from '../options/read-options.ts';
 import type { LibraryOptions } from '../options/table.ts';
 import { type Controls, type ProgressEvent, type Session, splitControls } from '../progress.ts';
-import { callsForSupervisor, withSupervisorIfNeeded } from '../simulator/move-to-supervisor.ts';
+import { restartAfter, withRestarts } from '../simulator/restarts.ts';
 import type { Parts } from '../spec/parts.ts';
 import { prepareTest, type SpecFields } from '../spec/prepare-test.ts';
 import { perform, type TestedRun } from './perform.ts';
@@ -76,7 +76,7 @@ export async function run<State, Config, B extends Body, D extends Description>(
   const ignored = manyRunsFields.filter((field) => field in fields);
   for (const field of ignored) warn(`the option ${field} has no effect on run: use runMany`);
   const withoutIgnored = { ...fields, ...Object.fromEntries(ignored.map((field) => [field, undefined])) };
-  return withSupervisorIfNeeded(session, withoutIgnored, runOnce);
+  return withRestarts(session, withoutIgnored, runOnce);
 }
 
 async function runOnce(session: Session, fields: object): Promise<TestedRun> {
@@ -114,7 +114,7 @@ async function runOnce(session: Session, fields: object): Promise<TestedRun> {
     if (options.junit !== undefined) writeFileSync(options.junit, renderJunit([outcome]));
     return outcome;
   } catch (error) {
-    if (callsForSupervisor(error)) {
+    if (restartAfter(error)) {
       folder?.discard();
       throw error;
     }

@@ -3,6 +3,7 @@
  * each failure and starts again, to find the obstacles behind it.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { reasonOf } from '../../harness/diagnostics/error-location.ts';
 import { failureClasses } from '../../harness/diagnostics/failures.ts';
@@ -13,7 +14,7 @@ import { defineScenario } from '../../harness/scenarios/workload.ts';
 import type { ContainerPlan, ContainerSystem, Placement } from '../../harness/systems/container-system.ts';
 import { isSqlDatabase, sqlDescriptors } from '../../harness/systems/databases.ts';
 import { defineTarget } from '../config/define-server.ts';
-import { callsForSupervisor, describeMove } from '../simulator/move-to-supervisor.ts';
+import { type AddedOptions, restartAfter } from '../simulator/restarts.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
 import { performUnwatched } from './perform.ts';
 
@@ -48,7 +49,7 @@ export class TrialStart {
   /** The nodes that did not start, and were replaced. */
   readonly #idleNodes = new Set<string>();
   readonly #onNotice: (message: string) => void;
-  #isSupervised = false;
+  #added: AddedOptions = {};
   #skipsMigrations = false;
   #status: number | undefined;
 
@@ -77,7 +78,7 @@ export class TrialStart {
       }),
       nodes: this.#target.sizes?.[0] ?? 1,
       seed: 1,
-      supervised: this.#isSupervised,
+      ...this.#added,
       opTimeoutMs: 2 * requestTimeoutMs,
     });
     const node: string = test.roles!.find(({ hasClients }) => hasClients)!.nodes[0]!;
@@ -108,9 +109,11 @@ export class TrialStart {
 
   /** Records the failure of a start. Returns whether another start can get further. */
   #workAround(error: unknown): boolean {
-    if (callsForSupervisor(error) && !this.#isSupervised) {
-      this.#onNotice(describeMove(error));
-      this.#isSupervised = true;
+    const restart = restartAfter(error);
+    const added = { ...this.#added, ...restart?.options };
+    if (restart !== undefined && !isDeepStrictEqual(added, this.#added)) {
+      this.#onNotice(restart.notice);
+      this.#added = added;
       return true;
     }
     const isExplained =

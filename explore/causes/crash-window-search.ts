@@ -8,54 +8,42 @@ import { type TimedFault, writeTimedFault } from '../../harness/schedule/fault-s
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { nsPerMs, nsPerS } from '../../history/time-units.ts';
 import { entriesOf, withScheduleOf } from '../search/site-schedules.ts';
-import { messageOf, rareLogsOf, unusualLogsOf } from './unusual-logs.ts';
-
-/** A simulated run with its trace. */
-export interface SteppedRun {
-  readonly steps: readonly ProgramStep[];
-  /** The faults as they were invoked, without selectors. */
-  readonly faults: readonly TimedFault[];
-}
-
-export interface RepeatedRun extends SteppedRun {
-  readonly hasPassed: boolean;
-  /** Whether it has the violation of the original run. */
-  readonly hasFailed: boolean;
-}
-
-/** Resolves with undefined if the run had no verdict. */
-export type Repeat = (spec: TestSpec) => Promise<RepeatedRun | undefined>;
+import type { Repeat, RepeatedRun, SteppedRun } from './experiments.ts';
+import { logTextOf, rareLogsOf, textLengthMax } from './unusual-logs.ts';
 
 interface Crash {
   /** Its place in the schedule. */
   readonly index: number;
   readonly fault: CrashWindow['fault'];
   readonly atNs: number;
-  /** The last file operation of the node that has triggered it. */
+  /** The last file operation of the node before it. */
   readonly step: ProgramStep;
+  readonly isTriggered: boolean;
 }
 
-const distanceMax = 8;
+const distanceMax = 128;
 const lookAheadNs = nsPerS;
-const shown = { lastLogs: 5, unusualLogs: 6, textLength: 150 };
+const lastLogsMax = 4;
 
-const textOf = ({ text }: ProgramStep): string => shortened(text, shown.textLength);
-const logTextOf = ({ text }: ProgramStep): string => shortened(messageOf(text), shown.textLength);
+const textOf = ({ text }: ProgramStep): string => shortened(text, textLengthMax);
 
 const fileStepsOf = ({ steps }: SteppedRun, node: string): readonly ProgramStep[] =>
   steps.filter(({ kind, from }) => kind === 'file' && from === node);
 
-/** Returns the crash of a schedule's entry, if a file operation has triggered it. */
+/** Returns the crash of a schedule's entry, if a file operation has triggered it, or if it hits one node at a fixed time. */
 function crashOf(run: SteppedRun, { at, fault: { f }, trigger }: TimedFault, index: number): Crash | undefined {
-  if ((f !== 'kill' && f !== 'lose-unfsynced') || !trigger?.startsWith('io:')) return undefined;
-  const visit = run.steps.find(
-    (step) => step.kind === 'file' && step.sentNs >= at && matchesSite(siteNamesOf(step), trigger.slice('io:'.length)),
-  );
+  if (f !== 'kill' && f !== 'lose-unfsynced') return undefined;
   const injected = run.faults.find((each) => each.at >= at && each.fault.f === f);
-  if (visit === undefined || injected === undefined || !('nodes' in injected.fault)) return undefined;
-  if (!injected.fault.nodes.includes(visit.from)) return undefined;
-  const step = fileStepsOf(run, visit.from).findLast(({ sentNs }) => sentNs <= injected.at);
-  return step && { index, fault: f, atNs: injected.at, step };
+  if (injected === undefined || !('nodes' in injected.fault)) return undefined;
+  const { nodes } = injected.fault;
+  const site = trigger?.startsWith('io:') ? trigger.slice('io:'.length) : undefined;
+  const isVisit = (step: ProgramStep): boolean =>
+    step.kind === 'file' && step.sentNs >= at && matchesSite(siteNamesOf(step), site!);
+  const onlyNode = nodes.length === 1 ? nodes[0] : undefined;
+  const node = site === undefined ? onlyNode : run.steps.find(isVisit)?.from;
+  if (node === undefined || !nodes.includes(node)) return undefined;
+  const step = fileStepsOf(run, node).findLast(({ sentNs }) => sentNs <= injected.at);
+  return step && { index, fault: f, atNs: injected.at, step, isTriggered: site !== undefined };
 }
 
 class CrashWindowSearch {
@@ -64,7 +52,6 @@ class CrashWindowSearch {
   readonly #crash: Crash;
   readonly #repeat: Repeat;
   readonly #entries: readonly TimedFault[];
-  readonly #passing: SteppedRun[] = [];
 
   constructor(spec: TestSpec, failing: SteppedRun, crash: Crash, repeat: Repeat) {
     this.#spec = spec;
@@ -79,24 +66,21 @@ class CrashWindowSearch {
     return this.#entries[this.#crash.index - 1]?.at ?? 0;
   }
 
-  async find(): Promise<CrashWindow> {
-    const { fault, atNs, step } = this.#crash;
+  /** Resolves with undefined if nothing suggests that the moment of the crash matters. */
+  async find(): Promise<CrashWindow | undefined> {
+    const { fault, atNs, step, isTriggered } = this.#crash;
     const node = step.from;
     const own = fileStepsOf(this.#failing, node);
     const preceding = own.slice(0, own.indexOf(step)).filter(({ sentNs }) => sentNs >= this.#earliestNs);
     const delayedNs = atNs + lookAheadNs;
     const delayed = await this.#repeat(this.#withCrash({ at: delayedNs }, delayedNs));
+    if (!isTriggered && !delayed?.hasPassed) return undefined;
     const following = (delayed ? fileStepsOf(delayed, node) : []).filter(
       ({ sentNs }) => sentNs > atNs && sentNs < delayedNs,
     );
     const earlier = await this.#moveAlong(preceding.toReversed(), this.#failing);
     const later = delayed && (await this.#moveAlong(following, delayed));
     const { steps } = this.#failing;
-    const unusual = unusualLogsOf(
-      this.#passing.length === 0 ? [] : steps.filter(({ sentNs }) => sentNs > atNs),
-      this.#passing.flatMap((run) => run.steps),
-      shown.unusualLogs,
-    );
     const logs = rareLogsOf(steps.filter(({ from }) => from === node)).filter(
       ({ sentNs }) => sentNs >= this.#earliestNs && sentNs <= atNs,
     );
@@ -108,23 +92,27 @@ class CrashWindowSearch {
       before: following[0] && textOf(following[0]),
       earlier,
       later,
-      lastLogs: logs.slice(-shown.lastLogs).map(logTextOf),
-      unusualLogs: unusual.map((each) => ({ node: each.from, text: logTextOf(each) })),
+      lastLogs: logs.slice(-lastLogsMax).map(logTextOf),
     };
   }
 
-  /** Moves the crash to each of some steps of a run in turn, until the violation disappears. */
+  /** Moves the crash along some steps of a run. It doubles the distance until the violation disappears, and then bisects. */
   async #moveAlong(targets: readonly ProgramStep[], source: SteppedRun): Promise<MovedCrash | undefined> {
-    let furthest: MovedCrash | undefined;
-    for (const [index, target] of targets.slice(0, distanceMax).entries()) {
+    const furthest = Math.min(targets.length, distanceMax);
+    let failing: MovedCrash | undefined;
+    let passing: MovedCrash | undefined;
+    for (;;) {
+      const failsAt = failing?.distance ?? 0;
+      const distance = passing ? (failsAt + passing.distance) >> 1 : Math.min(furthest, Math.max(1, 2 * failsAt));
+      if (distance === failsAt) break;
+      const target = targets[distance - 1]!;
       const run = await this.#crashAfter(target, source);
       if (run === undefined || !(run.hasPassed || run.hasFailed)) break;
-      furthest = { distance: index + 1, operation: textOf(target), passes: run.hasPassed };
-      if (!run.hasPassed) continue;
-      this.#passing.push(run);
-      break;
+      const moved = { distance, operation: textOf(target), passes: run.hasPassed };
+      if (run.hasPassed) passing = moved;
+      else failing = moved;
     }
-    return furthest;
+    return passing ?? failing;
   }
 
   /** Resolves with undefined unless the crash has really followed this step. */
@@ -163,14 +151,13 @@ class CrashWindowSearch {
   }
 }
 
-/** Examines the last crash that a file operation has triggered. Resolves with undefined if the run has none. */
+/** Examines the last crash that a file operation has triggered, or else the last crash of one node. */
 export async function findCrashWindow(
   spec: TestSpec,
   failing: SteppedRun,
   repeat: Repeat,
 ): Promise<CrashWindow | undefined> {
-  const crash = entriesOf(spec)
-    .flatMap((entry, index) => crashOf(failing, entry, index) ?? [])
-    .at(-1);
+  const crashes = entriesOf(spec).flatMap((entry, index) => crashOf(failing, entry, index) ?? []);
+  const crash = crashes.findLast(({ isTriggered }) => isTriggered) ?? crashes.at(-1);
   return crash && new CrashWindowSearch(spec, failing, crash, repeat).find();
 }

@@ -1,10 +1,13 @@
 /** Compares the logs of a failing run with those of similar runs that pass. */
 
 import { groupBy } from '../../checkers/group-by.ts';
-import type { ProgramStep } from '../../harness/recording/program-steps.ts';
+import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 import { phraseOf } from '../search/coverage-features.ts';
 
 const routineLinesMin = 8;
+
+/** The length to which an explanation shortens a log line or a file operation. */
+export const textLengthMax = 150;
 
 const warning = /\b(?:warn(?:ing)?|error|fatal|panic)\b| [WEC] \| /i;
 
@@ -16,6 +19,8 @@ const prefix = /^(?:\s*(?:\[(?:[^[\]]|\[[^[\]]*\])*\]\S*|[\d:.,/TZ+-]+|[A-Z]+|[a
 
 /** Returns a log line without the parts that every line has. */
 export const messageOf = (line: string): string => jsonMessage.exec(line)?.[1] ?? line.replace(prefix, '');
+
+export const logTextOf = ({ text }: ProgramStep): string => shortened(messageOf(text), textLengthMax);
 
 /** Lines of one kind differ only in their numbers and names. */
 const kindOf = ({ text }: ProgramStep): string =>

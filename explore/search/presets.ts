@@ -18,6 +18,8 @@ interface Budget {
 export interface SimulatedBudget extends Budget {
   readonly ops: readonly number[];
   readonly clientsPerNode: readonly number[];
+  /** Whether the runs of a single server get longer as the search goes on. */
+  readonly grows?: boolean;
   /** Default: 500, 1,000, and 5,000. */
   readonly opTimeoutsMs?: readonly number[];
   /** Options that do not apply to the workload or the target are left out. */
@@ -54,6 +56,7 @@ export const presets = {
       durationsMs: [100, 200],
       ops: [80, 120],
       clientsPerNode: [3, 4],
+      grows: true,
       // A database reports a deadlock only after about a second.
       opTimeoutsMs: [5000],
       options: { keyCount: 1, reads: 70 },

@@ -3,7 +3,7 @@ import { type Random, randomStream } from '../../harness/support/random.ts';
 import { hasSituations, SituationRuns } from '../situations/situation-runs.ts';
 import { FaultPeriods } from './fault-periods.ts';
 import type { Job, JobReport } from './job.ts';
-import { simulatedRotation, siteBudgets } from './presets.ts';
+import { type SimulatedBudget, simulatedRotation, siteBudgets } from './presets.ts';
 import { chooseProgramRun } from './program-settings.ts';
 import { type Candidate, RunBudget } from './run-budget.ts';
 import { type SearchSpace, withoutUnusedOptions } from './settings.ts';
@@ -17,6 +17,9 @@ import { WarmUp } from './warm-up.ts';
 const recordingInterval = 12;
 
 const earlyRuns = 12;
+
+/** The factor by which a growing preset gets longer in each rotation, and its limit. */
+const growth = { perRotation: 4, max: 16 };
 
 /** Returns a spec with a new seed. It comes from `choose`, or is derived from a promising earlier run. */
 type Vary = (choose: () => TestSpec) => TestSpec;
@@ -138,11 +141,21 @@ export class ProgramRuns {
     return { spec: isLong ? this.periods.prolonged(random, spec) : spec, kind: 'recording' };
   }
 
+  /** An anomaly of a database's concurrency control can take thousands of ops, which are affordable only on one native server. */
+  #grown(budget: SimulatedBudget, rotations: number): SimulatedBudget {
+    const { base, fixed, sizes = [] } = this.#space;
+    const isSingleServer = sizes.join() === '1' && base.roles === undefined && !base.isScenario;
+    if (!budget.grows || !isSingleServer || this.boots.hasNodejs || fixed.has('timeLimitMs')) return budget;
+    const factor = Math.min(growth.max, growth.perRotation ** rotations);
+    const scaled = (values: readonly number[]): readonly number[] => values.map((value) => value * factor);
+    return { ...budget, durationsMs: scaled(budget.durationsMs), ops: scaled(budget.ops) };
+  }
+
   /** Only the runs with random faults may be derived from earlier ones. */
   #presetRun(number: number): Candidate {
     const random = this.#random;
     const preset = number % simulatedRotation.length;
-    const settings = simulatedRotation[preset]!;
+    const settings = this.#grown(simulatedRotation[preset]!, Math.floor(number / simulatedRotation.length));
     const choose = (): TestSpec => {
       const spec = chooseProgramRun(random, this.#space, settings, number === preset);
       return this.periods?.scaled(spec) ?? spec;

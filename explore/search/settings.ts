@@ -19,7 +19,12 @@ import { operationsOf } from '../../harness/systems/container-system.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { processesOf } from '../../harness/systems/validate-target.ts';
 import { versionOf } from '../../harness/systems/versions.ts';
-import { type Guarantee, type TuningParameter, tuningParametersOf } from '../../node-contract/system.ts';
+import {
+  type Guarantee,
+  type TargetOption,
+  type TuningParameter,
+  tuningParametersOf,
+} from '../../node-contract/system.ts';
 import { everyRestart } from './presets.ts';
 import { isServerNemesis, tolerates } from './tolerance.ts';
 
@@ -32,6 +37,8 @@ export interface SearchSpace {
   readonly workloads: readonly string[];
   /** The same workloads, grouped by their service. */
   readonly services: readonly (readonly string[])[];
+  /** Those whose clients stay with one node, because they have a session there. */
+  readonly sessionWorkloads?: readonly string[];
   /** Whether the nodes report which of them are primaries. */
   readonly hasPrimaries: boolean;
   /** Whether the nodes are servers of one kind that talk to each other. */
@@ -53,6 +60,8 @@ export interface SearchSpace {
   /** The possible durations of any-order runs, in milliseconds. */
   readonly shortRunsMs: readonly number[];
   readonly tuningParameters: readonly TuningParameter[];
+  /** The target's options whose other values the search tries. */
+  readonly exploredOptions?: readonly TargetOption[];
   /** The names of the target's triggers. */
   readonly triggers: readonly string[];
   /** The names of the target's coverage points. */
@@ -115,6 +124,7 @@ export function spaceOf(
     services: [...new Set(checked.map(({ service }) => service))].map((service) =>
       checked.filter((each) => each.service === service).map(({ name }) => name),
     ),
+    sessionWorkloads: checked.filter(({ keepsToNode }) => keepsToNode).map(({ name }) => name),
     hasPrimaries: system.kind === 'server' ? system.status !== undefined : system.kind === 'state-machine',
     isReplicated: system.kind === 'server' && base.roles === undefined && system.peerPorts.length > 0,
     operations: processes.operations,
@@ -126,11 +136,15 @@ export function spaceOf(
     // steps.
     shortRunsMs: stateMachine?.trustsClocks ? [4000, 8000, 8000, 12_000] : [500, 1000, 1000, 2000],
     tuningParameters: tuningParametersOf(system),
+    exploredOptions: exploredOptionsOf(system),
     sizes,
     coveragePoints: Object.keys(stateMachine?.coveragePoints ?? {}),
     triggers: triggers.map(({ name }) => name),
   };
 }
+
+export const exploredOptionsOf = (system: TestedSystem): readonly TargetOption[] =>
+  ('options' in system ? (system.options ?? []) : []).filter(({ isExplored }) => isExplored);
 
 /** Drops the workloads that check only properties the target never guarantees, unless that would leave none. */
 function withGuarantees(
@@ -346,18 +360,24 @@ export function chooseTuning(
   });
 }
 
+/** Gives each explored option another value than its default in a third of the runs. Returns `name=value` pairs. */
+const chooseExploredOptions = (random: Random, { exploredOptions = [] }: SearchSpace): readonly string[] =>
+  exploredOptions.flatMap(({ name, values: [, ...others] }) =>
+    others.length > 0 && random.chance(1, 3) ? [`${name}=${random.pick(others)}`] : [],
+  );
+
 const transactional: ReadonlySet<string> = new Set(['list-append', 'rw-register']);
 
 /** Chooses workload and target options. */
-function chooseOptions(random: Random, { tuningParameters, base }: SearchSpace, workload: string): OptionValues {
-  const tuning = chooseTuning(random, tuningParameters, base.simulator === undefined);
+function chooseOptions(random: Random, space: SearchSpace, workload: string): OptionValues {
+  const tuning = chooseTuning(random, space.tuningParameters, space.base.simulator === undefined);
   return {
     ...(workload === 'register' && random.chance(1, 8) ? { values: 'small' } : {}),
     // Cached values matter only if a register is read more often than it is written.
     ...(workload === 'register' && random.chance(1, 4) ? { reads: 80 } : {}),
     // Transaction bugs need contention on a few keys.
     ...(transactional.has(workload) && random.chance(1, 2) ? { keyCount: random.between(1, 3) } : {}),
-    targetOption: tuning.join(','),
+    targetOption: [...tuning, ...chooseExploredOptions(random, space)].join(','),
   };
 }
 

@@ -46,6 +46,11 @@ export class SharedBoots {
     return this.#plan;
   }
 
+  /** Whether a run has had a program in the simulator for Node.js. */
+  get hasNodejs(): boolean {
+    return this.#hasNodejs;
+  }
+
   /** Whether runs start from checkpoints, and none of their programs is in the simulator for Node.js. */
   get areAllNative(): boolean {
     return this.#plan !== undefined && (this.#plan.bootSupervised === true || !this.#hasNodejs);

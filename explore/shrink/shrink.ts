@@ -406,10 +406,13 @@ const releaseOptions = [flagOf('programDir'), flagOf('image'), flagOf('dockerfil
 /** Without these options, a scenario would be checked by other rules. */
 const scenarioOptions = [flagOf('faultsUntil'), flagOf('failOnError'), flagOf('test')];
 
+/** Without these options, the simulator could not run the programs. */
+const simulatorOptions = [flagOf('supervised'), flagOf('yieldAt')];
+
 const withoutOptions = (spec: TestSpec, { tuningParameters = [] }: Shrinker): readonly TestSpec[] =>
   Object.keys(spec.options)
     .filter((name) => !permissiveOptions.includes(name) && !releaseOptions.includes(name))
-    .filter((name) => !bootFields.map(flagOf).includes(name) && name !== flagOf('supervised'))
+    .filter((name) => !bootFields.map(flagOf).includes(name) && !simulatorOptions.includes(name))
     .filter((name) => !(spec.isScenario && scenarioOptions.includes(name)))
     .flatMap((name) => {
       if (name === flagOf('targetOption')) return withoutTuning(spec, tuningParameters);

@@ -8,6 +8,7 @@ import { nsPerMs } from '../../history/time-units.ts';
 import { chooseSpec, chooseTuning, type SearchSpace, withChosenOptions } from '../search/settings.ts';
 import { withBursts, withScheduleOf } from '../search/site-schedules.ts';
 import {
+  isolationOf,
   longAbsenceOf,
   overlappingOutagesOf,
   repeatedOperationsOf,
@@ -38,7 +39,9 @@ interface Choices {
 /** The first is enough for most systems. The others outlast slower elections. */
 const phasesMs = [2000, 2000, 6000, 15_000] as const;
 const opsPerPhase = 10;
-const ranks = { situation: 0, repeatedOperation: 1, overlap: 1.5, step: 0.1 };
+/** A bug of sessions shows only in some of the runs that reach it. */
+const sessionRounds = 3;
+const ranks = { situation: 0, repeatedOperations: 1, sessions: 0.75, perRound: 0.5, overlap: 1.5, step: 0.1 };
 
 /** Returns the supported size that is closest to a wanted one. */
 function sizeNear(wanted: number, { base, fixed, sizes = [wanted] }: SearchSpace): number {
@@ -49,6 +52,9 @@ function sizeNear(wanted: number, { base, fixed, sizes = [wanted] }: SearchSpace
 /** The nemeses whose faults the search may inject. */
 export const allowedNemesesOf = ({ base, fixed, nemeses }: SearchSpace): readonly string[] =>
   fixed.has('nemesis') ? base.nemesis : nemeses;
+
+const lowestTuningOf = ({ tuningParameters }: SearchSpace): readonly string[] =>
+  tuningParameters.map(({ name, min }) => `${name}=${min}`);
 
 function choicesOf(number: number, space: SearchSpace, random: Random): Choices {
   const { base, fixed, workloads, tuningParameters } = space;
@@ -63,7 +69,7 @@ function choicesOf(number: number, space: SearchSpace, random: Random): Choices 
   };
   if (number === 0) return first;
   const crash = losesPower && number % 2 === 1 ? 'lose-unfsynced' : 'kill';
-  if (number === 1) return { ...first, crash, tuning: tuningParameters.map(({ name, min }) => `${name}=${min}`) };
+  if (number === 1) return { ...first, crash, tuning: lowestTuningOf(space) };
   return {
     size: sizeNear(random.pick([3, 3, 5]), space),
     crash,
@@ -110,37 +116,86 @@ function stageOf({ size, crash, phaseMs }: Choices, space: SearchSpace, random: 
   };
 }
 
-/** @param number Counts the series from 0. */
-export function surveysOfSeries(number: number, space: SearchSpace, random: Random): readonly Survey[] {
-  const bootSeed = random.below(2 ** 31);
-  const usual = choicesOf(number, space, random);
-  const surveysOf = (
-    choices: Choices,
-    rank: number,
-    list: (stage: Stage) => readonly Situation[],
-  ): readonly Survey[] => {
-    const stage = stageOf(choices, space, random);
-    return list(stage).map((situation) => ({
-      situation,
-      stage,
-      spec: specOf(situation, choices, space, random),
-      bootSeed,
-      rank,
-    }));
-  };
-  const oneOfEachService = number === 0 ? space.services.map(([workload]) => workload!) : [usual.workload];
-  const large = { ...usual, size: sizeNear(5, space) };
-  const ids = nodeIdsOf({ ...space.base, nodes: large.size });
-  // Many systems break the tie of an election by the nodes' names, so one of these two is the likeliest successor.
-  const successors = large.size < 5 ? [] : [ids.at(-1), ids[0], undefined];
-  return [
-    ...(usual.tuning.length > 0 ? surveysOf(usual, ranks.situation, longAbsenceOf) : []),
-    ...surveysOf(usual, ranks.situation, situationsOf),
-    ...oneOfEachService.flatMap((workload) =>
-      surveysOf({ ...usual, workload }, ranks.repeatedOperation, repeatedOperationsOf),
-    ),
-    ...successors.flatMap((node, index) =>
-      surveysOf(large, ranks.overlap + index * ranks.step, (stage) => [overlappingOutagesOf(stage, random, node)]),
-    ),
-  ];
+/** The list of situations that a stage allows. */
+type Situations = (stage: Stage) => readonly Situation[];
+
+class Series {
+  readonly #number: number;
+  readonly #space: SearchSpace;
+  readonly #random: Random;
+  readonly #bootSeed: number;
+  readonly #usual: Choices;
+
+  constructor(number: number, space: SearchSpace, random: Random) {
+    this.#number = number;
+    this.#space = space;
+    this.#random = random;
+    this.#bootSeed = random.below(2 ** 31);
+    this.#usual = choicesOf(number, space, random);
+  }
+
+  surveys(): readonly Survey[] {
+    const isTuned = this.#usual.tuning.length > 0;
+    const absences: Situations = (stage) => [
+      ...(isTuned ? longAbsenceOf(stage) : []),
+      ...(isTuned || this.#space.tuningParameters.length === 0 ? isolationOf(stage) : []),
+    ];
+    const first = this.#surveysOf({}, ranks.situation, (stage) => [...situationsOf(stage), ...absences(stage)]);
+    return [...first, ...this.#overlaps(), ...this.#repeatedOperations(), ...this.#sessions()];
+  }
+
+  #surveysOf(changes: Partial<Choices>, rank: number, situations: Situations): readonly Survey[] {
+    const choices = { ...this.#usual, ...changes };
+    const stage = stageOf(choices, this.#space, this.#random);
+    return situations(stage).map((situation) => {
+      const spec = specOf(situation, choices, this.#space, this.#random);
+      return { situation, stage, spec, bootSeed: this.#bootSeed, rank };
+    });
+  }
+
+  /** The first series tries each service. */
+  #repeatedOperations(): readonly Survey[] {
+    const { services, sessionWorkloads = [] } = this.#space;
+    const workloads = this.#number === 0 ? services.map(([workload]) => workload!) : [this.#usual.workload];
+    return workloads
+      .filter((workload) => !sessionWorkloads.includes(workload))
+      .flatMap((workload) =>
+        this.#surveysOf({ workload }, ranks.repeatedOperations, (stage) => repeatedOperationsOf(stage, this.#number)),
+      );
+  }
+
+  /** Watches, locks, and consumers must survive whatever their node does to its state. */
+  #sessions(): readonly Survey[] {
+    const { base, fixed, sessionWorkloads = [] } = this.#space;
+    const workloads = sessionWorkloads.filter((name) => !fixed.has('workload') || name === base.workload);
+    const isolation: Situations = (stage) => isolationOf(stage).map((each) => ({ ...each, isWithoutCrashes: true }));
+    return Array.from({ length: sessionRounds }, (_, round) => {
+      const rank = ranks.sessions + round * ranks.perRound;
+      // One operation can hide the effect of another.
+      const someOperations: Situations = (stage) => {
+        const operations = stage.operations.filter(() => round === 0 || this.#random.chance(2, 3));
+        return repeatedOperationsOf({ ...stage, operations }, round);
+      };
+      return workloads.flatMap((workload) => [
+        ...this.#surveysOf({ workload, crash: 'kill' }, rank, someOperations),
+        ...this.#surveysOf({ workload, crash: 'kill', tuning: lowestTuningOf(this.#space) }, rank, isolation),
+      ]);
+    }).flat();
+  }
+
+  #overlaps(): readonly Survey[] {
+    const size = sizeNear(5, this.#space);
+    const ids = nodeIdsOf({ ...this.#space.base, nodes: size });
+    // Many systems break the tie of an election by the nodes' names, so one of these two is the likeliest successor.
+    const successors = size < 5 ? [] : [ids.at(-1), ids[0], undefined];
+    return successors.flatMap((node, index) =>
+      this.#surveysOf({ size }, ranks.overlap + index * ranks.step, (stage) => [
+        overlappingOutagesOf(stage, this.#random, node),
+      ]),
+    );
+  }
 }
+
+/** @param number Counts the series from 0. */
+export const surveysOfSeries = (number: number, space: SearchSpace, random: Random): readonly Survey[] =>
+  new Series(number, space, random).surveys();

@@ -14,7 +14,13 @@ function spaceWith({ fixed = [], base: given = {}, ...fields } = {}) {
   return {
     ...spaceOf(base, new Set(fixed), registry.targets.get('raft'), registry, () => false),
     ...{ nemeses: ['kill', 'partition', 'lose-unfsynced', 'operation', 'membership'], operations: ['compact'] },
-    ...{ workloads: ['register', 'set'], services: [['register'], ['set']], triggers: [], sizes: [1, 3, 5] },
+    ...{
+      workloads: ['register', 'set'],
+      services: [['register'], ['set']],
+      sessionWorkloads: [],
+      triggers: [],
+      sizes: [1, 3, 5],
+    },
     ...{ isReplicated: true, hasShortRuns: false, tuningParameters: [{ name: 'log-size', min: 4, default: 1000 }] },
     ...fields,
   };
@@ -34,15 +40,26 @@ describe('the situations', () => {
       'return of a deposed leader',
       'change of membership',
       'overlapping outages',
+      'repeated operations',
     ]);
     expect(namesOf(surveysOf(0, { nemeses: ['kill'], sizes: [1] }))).toEqual(['recovery of all nodes']);
   });
 
   test('have power failures and the lowest tuning parameters in the second series', () => {
-    const [{ situation, spec }] = surveysOf(1);
-    expect(situation.name).toBe('catch-up after many writes');
+    const { spec } = surveysOf(1).find(({ situation }) => situation.name === 'catch-up after many writes');
     expect(JSON.stringify(spec.options)).toContain('log-size=4');
     expect(String(spec.schedule.faults)).toContain('lose-unfsynced');
+  });
+
+  test('isolate the node of a session, and restart its peers meanwhile', () => {
+    const surveys = surveysOf(0, { sessionWorkloads: ['register'] });
+    const isolations = surveys.filter(({ situation }) => situation.name === 'catch-up after an isolation');
+    expect(isolations).toHaveLength(3);
+    for (const { spec } of isolations) {
+      const [isolated, killed] = spec.schedule.faults.map((entry) => entry.match(/n\d/g));
+      expect([...isolated, ...killed].sort()).toEqual(['n1', 'n2', 'n3']);
+      expect(spec).toMatchObject({ workload: 'register', options: { 'target-option': 'log-size=4' } });
+    }
   });
 
   test('let the likeliest successors of the leader have a short outage', () => {
@@ -104,6 +121,12 @@ describe('the crashes', () => {
       `at 6.05 s kill ${subject} ${peer} on io:rename /epoch.tmp to /epoch`,
       `at 6.4 s start ${subject} ${other} wait 0 ms`,
     ]);
+  });
+
+  test('come last at the removal of a file that nothing syncs', () => {
+    const { crashes } = search(() => ['unlink /probe', 'unlink /log', 'fsync /log']);
+    const sites = crashes.map((faults) => /on io:([^,]*)/.exec(String(faults))[1]);
+    expect([...new Set(sites)]).toEqual(['unlink /log', 'fsync /log', 'unlink /probe']);
   });
 
   test('recur in a recovery that has a new file operation', () => {

@@ -55,7 +55,7 @@ interface Place extends Pick<SiteCrash, 'spec' | 'site' | 'visit'> {
 }
 
 /** The next series begins once the attempts that remain of a series have at least this rank. */
-const ranksPerSeries = 3;
+const ranksPerSeries = 1.75;
 
 /** A crash after a rename or a removal leaves the files in a state that lasts only for an instant, whereas most syncs are routine. */
 const ranksOfCalls: readonly (readonly [call: RegExp, rank: number])[] = [
@@ -71,6 +71,8 @@ const demotions = {
   perSituation: 0.5,
   routine: 2,
   temporary: 2,
+  /** For the removal of a file that nothing syncs or renames, such as a probe of a folder's permissions. */
+  scratch: 2,
   otherNode: 0.5,
   lessLikelyForm: 0.75,
   inRecovery: 1,
@@ -101,6 +103,11 @@ function hasReached(spec: TestSpec, { injected = [], abort }: JobReport): boolea
 /** A trigger cannot fire until the previous fault is complete, which takes a start at least a millisecond. */
 const isInjecting = ({ injected = [] }: JobReport, atNs: number): boolean =>
   injected.filter(({ at }) => at <= atNs).length % 2 === 1;
+
+function removesScratchFile(site: string, all: readonly IoSite[]): boolean {
+  const [, path] = /^unlink (.+)/.exec(site) ?? [];
+  return path !== undefined && !all.some(({ name }) => /^(?:\w*sync|rename)/.test(name) && name.includes(path));
+}
 
 export class SituationRuns {
   readonly #space: SearchSpace;
@@ -160,11 +167,11 @@ export class SituationRuns {
     if (crash === undefined) tally.isReached ||= hasReached(spec, report);
     else if (hasCrashed) tally.crashedSites.add(crash.site);
     // Further crashes would only find the same violation again.
-    if (findings.length > 0 || (crash !== undefined && !hasCrashed)) return;
+    if (findings.length > 0 || survey.situation.isWithoutCrashes || (crash !== undefined && !hasCrashed)) return;
     const places = sites.flatMap((site): readonly Place[] => {
       const visit = this.#chooseVisit(site, spec, run, report);
       if (visit === undefined || (crash !== undefined && this.#knownSites.has(site.name))) return [];
-      return [{ spec, site: site.name, visit, rank: this.#rankOf(site, visit, run) }];
+      return [{ spec, site: site.name, visit, rank: this.#rankOf(site, visit, run, sites) }];
     });
     for (const place of places.toSorted((a, b) => a.rank - b.rank)) {
       tally.sites.add(place.site);
@@ -201,7 +208,12 @@ export class SituationRuns {
     return usable.find(({ from }) => from === subject) ?? usable[0];
   }
 
-  #rankOf({ name, count }: IoSite, { from }: SiteVisit, { survey, baseRank, crash }: PlannedRun): number {
+  #rankOf(
+    { name, count }: IoSite,
+    { from }: SiteVisit,
+    { survey, baseRank, crash }: PlannedRun,
+    all: readonly IoSite[],
+  ): number {
     const { situation, stage } = survey;
     const [call = ''] = name.split(' ');
     const others = [...this.#tallies].filter(([other, { sites }]) => other !== situation.name && sites.has(name));
@@ -212,6 +224,7 @@ export class SituationRuns {
       others.length * demotions.perSituation +
       (count > routineVisitsMin * stage.nodes.length ? demotions.routine : 0) +
       (temporaryFile.test(name) ? demotions.temporary : 0) +
+      (removesScratchFile(name, all) ? demotions.scratch : 0) +
       (from === (situation.subject ?? from) ? 0 : demotions.otherNode) +
       (crash === undefined ? 0 : demotions.inRecovery)
     );

@@ -21,6 +21,8 @@ export interface Situation {
   readonly burstsMs?: readonly number[];
   /** Default: a few ops in each phase. */
   readonly rate?: number;
+  /** Set if other situations have the same file operations in cheaper runs. */
+  readonly isWithoutCrashes?: boolean;
 }
 
 /** The cluster, and what a series of situations may do to it. */
@@ -43,8 +45,10 @@ export const restartMs = 300;
 /** Maintenance begins during a series of bursts, so that some writes have been applied and others have not. */
 const maintenance = { burstsMs: [240, 260, 280, 300], atMs: 310, lengthMs: 1500 };
 
-/** Repeated maintenance meets the clients' own work in any state. */
-const repetition = { everyMs: 50, lengthMs: 2000, rate: 100 };
+/**
+ * Frequent maintenance meets the clients' own work in any state. Rarer maintenance leaves them the time to react to each round.
+ */
+const repetition = { periodsMs: [400, 400, 50], lengthMs: 3000, rate: 100 };
 
 const opsOfLongAbsence = 200;
 
@@ -172,16 +176,39 @@ export function longAbsenceOf({ nodes, crash, phaseMs }: Stage): readonly Situat
   return [{ name: 'catch-up after many writes', steps, fromMs: 3 * phaseMs, lengthMs, subject, rate }];
 }
 
-/** These need no crash, because an operation can break a client's guarantees by itself. */
-export const repeatedOperationsOf = ({ nodes: [subject], operations }: Stage): readonly Situation[] =>
-  operations.map((operation) => ({
-    name: `operation ${operation}`,
-    steps: [[repetition.everyMs, `operate ${operation} ${subject} every ${repetition.everyMs} ms`]],
-    fromMs: repetition.everyMs,
-    lengthMs: repetition.lengthMs,
-    subject: subject!,
-    rate: repetition.rate,
-  }));
+/**
+ * A node catches up while it keeps its clients and their sessions. The other nodes restart meanwhile, and so lose the recent writes
+ * that they have kept in memory for slow peers. They then send a snapshot, however many of those writes they usually keep.
+ */
+export function isolationOf({ nodes: [subject, ...others], phaseMs, nemeses }: Stage): readonly Situation[] {
+  if (others.length < 2 || !nemeses.includes('partition')) return [];
+  const steps = [
+    [phaseMs / 2, `isolate ${subject}`],
+    [3 * phaseMs, `kill ${others.join(' ')}`],
+    [3 * phaseMs + restartMs, startOf(others)],
+    [5 * phaseMs, 'heal'],
+  ] as const;
+  const lengthMs = 7 * phaseMs;
+  const rate = (1000 * opsOfLongAbsence) / (5 * phaseMs);
+  return [{ name: 'catch-up after an isolation', steps, fromMs: 5 * phaseMs, lengthMs, subject: subject!, rate }];
+}
+
+/**
+ * Operations run again and again, each on a node of its own if there are enough. They need no crash, because they can break a
+ * client's guarantees by themselves.
+ *
+ * @param round Counts from 0, and decides the period.
+ */
+export function repeatedOperationsOf({ nodes, operations }: Stage, round: number): readonly Situation[] {
+  if (operations.length === 0) return [];
+  const { periodsMs, lengthMs, rate } = repetition;
+  const periodMs = periodsMs[round % periodsMs.length]!;
+  const steps = operations.map(
+    (operation, index) =>
+      [periodMs + index, `operate ${operation} ${nodes[index % nodes.length]} every ${periodMs} ms`] as const,
+  );
+  return [{ name: 'repeated operations', steps, fromMs: periodMs, lengthMs, rate, isWithoutCrashes: true }];
+}
 
 /**
  * A short outage falls into a long one, and then the leader fails. The node that has been away longest therefore catches up from

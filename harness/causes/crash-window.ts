@@ -18,12 +18,10 @@ export interface CrashWindow {
   readonly after: string;
   /** The one that it makes next if the crash comes later. Absent if it makes none within a second. */
   readonly before?: string | undefined;
-  /** The nearest earlier crash that passes, or else the furthest that still fails. Absent if no experiment was conclusive. */
+  /** The nearest earlier crash that was seen to pass, or else the furthest that was tried. Absent if no experiment was conclusive. */
   readonly earlier?: MovedCrash | undefined;
   /** The same for a later crash. */
   readonly later?: MovedCrash | undefined;
   /** The node's last log lines before the crash, without routine ones. */
   readonly lastLogs: readonly string[];
-  /** Kinds of log line that follow the crash, and that a passing run with a moved crash lacks. */
-  readonly unusualLogs: readonly { readonly node: string; readonly text: string }[];
 }

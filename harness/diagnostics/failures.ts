@@ -54,6 +54,13 @@ export class ProgramFailed extends Error {
 /** A node's program in the simulator does not return to its event loop. */
 export class ProgramHung extends ProgramFailed {
   override readonly name = 'ProgramHung';
+  /** A value for `--yield-at` with which another thread could run, and might end the loop. */
+  readonly yieldAt: readonly string[] | undefined;
+
+  constructor(message: string, yieldAt?: readonly string[]) {
+    super(message);
+    this.yieldAt = yieldAt;
+  }
 }
 
 /** A worker thread exited during a job. ftest's code never does that, so the cause is in the target. */

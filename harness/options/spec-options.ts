@@ -52,6 +52,7 @@ export const specOptionTypes = {
   bootRequests: types.integer('a number of requests', 1, 1e6),
   bootSupervised: types.flag,
   supervised: types.flag,
+  yieldAt: types.codeAddresses,
   warmUpMs: types.duration(3600),
   coldStart: types.flag,
   paranoid: types.flag,

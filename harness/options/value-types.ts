@@ -170,6 +170,16 @@ export const names: ValueType<readonly string[]> = {
     Array.isArray(value) && value.every((name) => typeof name === 'string') ? value.join(',') : formatText(value),
 };
 
+/** A processor has four hardware breakpoints. */
+export const codeAddresses: ValueType<readonly string[]> = {
+  ...names,
+  parse(input, label, previous) {
+    const list = names.parse(input, label, previous);
+    const isValid = list.length <= 4 && list.every((each) => /^0x[\da-f]{1,12}$/i.test(each));
+    return isValid ? list : refuse(label, 'up to four addresses such as 0x401136, separated by commas', input);
+  },
+};
+
 /** Like `names`, but keeps duplicates so that they can be reported. */
 export const nodeNames: ValueType<readonly string[]> = {
   ...names,

@@ -10,6 +10,7 @@ import { nsAsSeconds } from '../../history/time-units.ts';
 import type { Guarantee } from '../../node-contract/system.ts';
 import type { Cause } from '../causes/application-trace.ts';
 import type { CrashWindow } from '../causes/crash-window.ts';
+import type { LogComparison } from '../causes/log-comparison.ts';
 import { shellWord } from '../diagnostics/shell-word.ts';
 import { specOptions, withOptions } from '../options/spec-options.ts';
 import type { TrialReport } from '../races/trial.ts';
@@ -125,8 +126,10 @@ export interface Results {
   readonly trace?: readonly string[];
   /** The statements that cause an application's failure, if an experiment in the simulator has confirmed them. */
   readonly cause?: Cause;
-  /** Where a crash must fall among a server's file operations. Present in a shrunk run in which one of them triggers a crash. */
+  /** Where a crash must fall among a server's file operations. Present in a shrunk run whose crash may depend on them. */
   readonly crashWindow?: CrashWindow;
+  /** The log lines that similar runs lack if they pass. Present in a shrunk run of servers with faults, if such a run was found. */
+  readonly logComparison?: LogComparison;
   /**
    * Why a violation is to be expected: `'bug'` if a bug was enabled, `'limit'` if every violation is a known limitation
    * of the target, and otherwise null.

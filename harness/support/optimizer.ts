@@ -21,20 +21,19 @@ export async function withOptimizer<Result>(flags: Flags, work: () => Promise<Re
   return work().finally(() => setFlags(names, defaults));
 }
 
-/**
- * Postpones optimization until `optimizeAsUsual`, for a simulation of programs. Their code is evaluated again in each run, and
- * most of the simulator's functions run too rarely to repay it.
- */
-export function optimizeLater(): void {
-  setFlags(['interrupt-budget'], { 'interrupt-budget': 2_000_000 });
-}
+/** The values of `interrupt-budget` during a simulation. A function keeps its budget until it has used that up. */
+const simulationBudgets = {
+  /** Each step of a native program displaces the simulator from the processor's caches, which slows unoptimized code the most. */
+  simulator: 12_000,
+  /** The code of Node.js programs is evaluated again in each run, and most of it runs too rarely to repay its optimization. */
+  programs: 2_000_000,
+  /** The same, in a simulation that is one of hundreds. */
+  repeatedPrograms: 200_000,
+};
 
-/**
- * Shortens that wait for a simulation that is one of hundreds. Even the first of them must call it at its start, because a
- * function keeps its budget until it has used that up.
- */
-export function optimizeSooner(): void {
-  setFlags(['interrupt-budget'], { 'interrupt-budget': 200_000 });
+/** Tunes the optimizer for the code that dominates a simulation, until `optimizeAsUsual`. */
+export function optimizeFor(code: keyof typeof simulationBudgets): void {
+  setFlags(['interrupt-budget'], { 'interrupt-budget': simulationBudgets[code] });
 }
 
 export function optimizeAsUsual(): void {

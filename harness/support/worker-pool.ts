@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import { getEnvironmentData, parentPort, setEnvironmentData, Worker } from 'node:worker_threads';
 import { BadInput, type BadInputCode } from '../diagnostics/bad-input.ts';
-import { failureClasses, WorkerEnded } from '../diagnostics/failures.ts';
+import { failureClasses, ProgramHung, WorkerEnded } from '../diagnostics/failures.ts';
 import { SupervisorNeeded } from '../diagnostics/supervisor-needed.ts';
 import { maskSecrets } from '../secrets/secrets.ts';
 import { SpecError } from '../spec/spec.ts';
@@ -16,6 +16,8 @@ export interface PackedError {
   readonly code?: BadInputCode | undefined;
   /** Present for a `SupervisorNeeded`. */
   readonly need?: string;
+  /** Present for some `ProgramHung`. */
+  readonly yieldAt?: readonly string[];
 }
 
 export type WorkerReply<Answer> = { readonly answer: Answer } | { readonly error: PackedError };
@@ -27,12 +29,14 @@ export function packError(error: unknown): PackedError {
     message: maskSecrets(message),
     code,
     ...(error instanceof SupervisorNeeded && { need: maskSecrets(error.need) }),
+    ...(error instanceof ProgramHung && error.yieldAt && { yieldAt: error.yieldAt }),
   };
 }
 
 /** Bad input and the failures of a run keep their class. Any other error keeps only its name. */
-export function unpackError({ name, message, code, need }: PackedError): Error {
+export function unpackError({ name, message, code, need, yieldAt }: PackedError): Error {
   if (need !== undefined) return new SupervisorNeeded(message, need);
+  if (yieldAt !== undefined) return new ProgramHung(message, yieldAt);
   if (name === 'SpecError' || name === 'BadInput') {
     return new (name === 'SpecError' ? SpecError : BadInput)(message, code && { code });
   }

@@ -30,7 +30,7 @@ import {
   figures,
   limitsView,
   outcomeMeanings,
-  renderCrashWindow,
+  renderClusterCause,
   renderEvidence,
   renderHeadline,
   renderOverview,
@@ -97,7 +97,7 @@ function summary(
   const caveats = warnings
     .filter((warning) => !untested.includes(warning))
     .map((warning) => markup`<p class="warning">Warning: ${warning}</p>`);
-  return markup`${renderHeadline('headline', validRun?.line ?? describeVerdict(results), results)}${valid === false ? null : [renderOverview(timeline), caveats]}${limitsView(untested)}${valid === false ? renderEvidence('summary', results, timeline) : null}${renderCrashWindow(results)}${renderTrace(results)}${actions(
+  return markup`${renderHeadline('headline', validRun?.line ?? describeVerdict(results), results)}${valid === false ? null : [renderOverview(timeline), caveats]}${limitsView(untested)}${valid === false ? renderEvidence('summary', results, timeline) : null}${renderClusterCause(results)}${renderTrace(results)}${actions(
     [
       [valid !== true && details.get(worst?.[0] ?? '')?.id, 'Full explanation'],
       ['op-timeline', hasProblems ? 'Show in the timeline' : 'Open the timeline'],

@@ -5,7 +5,7 @@ import type { Finding } from '../../checkers/properties/findings.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { displayCount, displayText, displayTime, plural } from '../../history/display.ts';
-import { describeCrashWindow } from '../explain/crash-window-text.ts';
+import { describeClusterCause } from '../explain/cluster-cause-text.ts';
 import { asSentence } from '../explain/field-text.ts';
 import { sentencesOf } from '../explain/headline.ts';
 import { type Lines, type Span, spansOf } from '../explain/spans.ts';
@@ -89,10 +89,11 @@ function traceLine(line: string): Markup {
   return markup`<span><span>${margin}</span><span>${before}${marked ? markup`<b>${marked}</b>${after}` : null}\n</span></span>`;
 }
 
-export const renderCrashWindow = ({ crashWindow }: Results): Markup | null =>
-  crashWindow === undefined
-    ? null
-    : markup`<h3>The crash</h3><pre class="trace" tabindex="0">${describeCrashWindow(crashWindow).map((line) => traceLine(line))}</pre>`;
+export function renderClusterCause(results: Results): Markup | null {
+  const lines = describeClusterCause(results);
+  if (lines.length === 0) return null;
+  return markup`<h3>Experiments</h3><pre class="trace" tabindex="0">${lines.map((line) => traceLine(line))}</pre>`;
+}
 
 /** Stored results are untrusted, so the trace may have any type. */
 export const renderTrace = ({ trace }: Results): Markup | null =>

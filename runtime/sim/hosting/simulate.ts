@@ -3,7 +3,7 @@
 import { Writable } from 'node:stream';
 import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Execution, Journal, Session } from '../../../harness/run/interfaces.ts';
-import { optimizeAsUsual, optimizeLater, optimizeSooner } from '../../../harness/support/optimizer.ts';
+import { optimizeAsUsual, optimizeFor } from '../../../harness/support/optimizer.ts';
 import { LineSplitter } from '../../host/wire.ts';
 import { BootAgain } from '../linux/checkpoint/shared-boot.ts';
 import { type Kernels, kernelsOf } from '../linux/kernel.ts';
@@ -37,7 +37,7 @@ export function simulate<Result>(
 ): Promise<Result> {
   const result = previousSimulation.then(async () => {
     install();
-    optimizeLater();
+    optimizeFor('simulator');
     const world = new World(seed, { progressed, afterEvent: unlistTimeouts, afterBatch, issuing });
     const undos = [isolateGlobals(), observeResources(), saveSharedObjects(), optimizeAsUsual];
     try {
@@ -88,8 +88,9 @@ export async function simulateSession(
     supervision.afterBatch?.();
   };
   const main = async (world: World): Promise<Execution> => {
-    if (session.test.spec.trial !== undefined) optimizeSooner();
+    world.isOneOfMany = session.test.spec.trial !== undefined;
     kernels = world.stateOf(kernelsOf);
+    kernels.yieldPoints = specOptions(session.test.spec).yieldAt;
     world.stateOf(transcriptOf).isKept = session.test.spec.trial?.experiment === undefined;
     const controller = new AbortController();
     interrupt = () => {

@@ -8,6 +8,8 @@ export const commands = [
   'begin',
   /** The seed, the rarity of stalls, and the compute limit in seconds. The payload says whether to forward file changes. */
   'configure',
+  /** An address at which threads may lose their turn. */
+  'yieldAt',
   /** Enables the event `usedPaths`. The value says whether the programs that start afterwards stop at every use of a path. */
   'reportPaths',
   /** The payload has pairs of a source and a target. The supervisor replies. */
@@ -95,7 +97,7 @@ export const events = [
   'reply',
   /** An error number. The payload names the action. */
   'failed',
-  /** A program, and the call in which it is blocked, or -1 if it computes. The payload names the process. */
+  /** A program, and the call in which it is blocked, or -1 if it computes, and a yield point for its loop or 0. The payload names the process. */
   'hung',
   // The supervisor continues after the remaining events. Each ends with its time, and the first three start with a stream.
   /** The stream of the request that the writer was serving, or 0. */

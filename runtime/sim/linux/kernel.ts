@@ -69,6 +69,8 @@ export interface Kernels {
   sharedBoot?: SharedBoot | undefined;
   /** While set, steps do not depend on the simulator's next event, which may belong to a nemesis and would spoil a tape. */
   takesShortSteps?: boolean;
+  /** The addresses of `--yield-at`. */
+  yieldPoints?: readonly string[] | undefined;
 }
 
 export const kernelsOf = (): Kernels => ({ all: [] });
@@ -133,6 +135,7 @@ export class Kernel implements Channel {
     this.#kernels.all.push(this);
     this.#kernels.sharedBoot?.add(machine.world, machine.id, this.#supervisor);
     this.#configure();
+    for (const address of this.#kernels.yieldPoints ?? []) this.#supervisor.send('yieldAt', [Number(address)]);
     this.root = new (isContainer ? ImageRoot : HostRoot)(this.#supervisor.root, this);
     this.#onPath = machine.world.stateOf(pathObserverOf).onPath;
     if (this.#onPath !== undefined) this.#supervisor.send('reportPaths');
@@ -264,7 +267,7 @@ export class Kernel implements Channel {
     for (;;) {
       const frame = this.#supervisor.receive();
       const { type, values, payload } = frame;
-      if (type === 'hung') throw this.#hangOf(values[1], payload.toString().trimEnd());
+      if (type === 'hung') throw this.#hangOf(values[1], values[2], payload.toString().trimEnd());
       if (type !== 'idle' && type !== 'call' && type !== 'reply') {
         reports.push({ type, values, payload: Buffer.from(payload) });
         continue;
@@ -315,7 +318,7 @@ export class Kernel implements Channel {
     this.machine.world.stateOf(unmodelledFeaturesOf).add({ node: this.machine.id, process, feature, ...error });
   }
 
-  #hangOf(callNumber: number, process: string): Error {
+  #hangOf(callNumber: number, loopAddress: number, process: string): Error {
     const { id } = this.machine;
     if (callNumber !== -1)
       return new Error(
@@ -323,6 +326,7 @@ export class Kernel implements Channel {
       );
     return new ProgramHung(
       `${id} computed for ${stepLimitS} s without a system call in the process ${process}; if it is not an endless loop, set FTEST_STEP_LIMIT to more seconds`,
+      loopAddress === 0 ? undefined : [...(this.#kernels.yieldPoints ?? []), `0x${loopAddress.toString(16)}`],
     );
   }
 }

@@ -40,6 +40,8 @@ export class World {
   clockShiftMs = 0;
   /** Whether a name outside the cluster simply does not exist. Otherwise a Node.js program that looks it up ends the run. */
   allowsUnknownNames = false;
+  /** Whether the thread will make hundreds of similar simulations. */
+  isOneOfMany = false;
   readonly incarnations = new Set<Incarnation>();
   /** The incarnations that have ended but still hold resources. */
   readonly ended: Incarnation[] = [];

@@ -79,6 +79,7 @@ export const etcd = defineServer({
       name: 'progress',
       values: ['none', 'requested'],
       summary: 'Whether each new watch asks for a progress notification.',
+      isExplored: true,
     },
   ],
   tuningParameters: [...tuningParameters, valueSize],

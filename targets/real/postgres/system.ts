@@ -30,6 +30,14 @@ const naptime: TuningParameter = {
   max: 3600,
 };
 
+const deadlockTimeout: TuningParameter = {
+  name: 'deadlock-timeout',
+  summary: 'milliseconds for which a transaction waits for a lock before it checks for a deadlock',
+  default: 1000,
+  min: 5,
+  max: 60_000,
+};
+
 const acceptsConnections = (endpoint: Endpoint): Promise<boolean> => using(connect(endpoint), async () => true);
 
 export const postgres = defineServer({
@@ -49,7 +57,7 @@ export const postgres = defineServer({
       summary: 'Whether a transaction is synced to disk before it is acknowledged.',
     },
   ],
-  tuningParameters: [naptime, valueSize],
+  tuningParameters: [naptime, deadlockTimeout, valueSize],
   guaranteesWith,
   sizes: [1],
   clientPorts: [postgresPort],
@@ -70,6 +78,7 @@ function plan({ options, tls, programDir }: Placement): ContainerPlan {
     listen_addresses: '*',
     synchronous_commit: options.synchronous_commit,
     autovacuum_naptime: options[naptime.name] ?? naptime.default,
+    deadlock_timeout: options[deadlockTimeout.name] ?? deadlockTimeout.default,
   };
   const flags = Object.entries(settings).map(([name, value]) => `-c ${name}='${value}'`);
   // initdb need not sync its files, because ftest makes them durable before the first fault.

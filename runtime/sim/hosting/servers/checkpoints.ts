@@ -27,6 +27,7 @@ function keysOf({ test, journal }: Session, points: readonly TrialCheckpoint[]):
     targetOption,
     tls,
     isSupervised(spec),
+    specOptions(spec).yieldAt,
     warmUpMs,
     needsDiskModel(test),
   ];

@@ -34,6 +34,9 @@ static bool apply_general_command(const struct frame *frame, char *payload) {
       forwards_file_changes = payload[0];
       start_spin_timer();
       return true;
+    case YIELD_AT:
+      add_yield_point(first);
+      return true;
     default:
       return false;
   }

@@ -222,6 +222,7 @@ void prepare_new_image(struct thread *thread) {
   if (thread != leader) remove_thread(thread, 0);
   wake(leader);
   leader->is_in_call = leader->has_changed_registers = false;
+  leader->breakpoint_count = 0;
   release_vfork_parent(leader->id);
   wake_changed_futexes();
   delete_timers(leader, true);
@@ -301,6 +302,7 @@ void transfer_threads(void) {
   TRANSFER(threads);
   for (struct thread **link = &threads; *link != NULL; link = &(*link)->next) {
     struct thread *thread = *link = transfer_block(*link, sizeof **link);
+    if (!is_saving) thread->breakpoint_count = 0;
     TRANSFER_ARRAY(thread->watched, thread->watched_count);
     for (size_t i = 0; i < thread->watched_count; i++) transfer_descriptor(&thread->watched[i].fd);
   }

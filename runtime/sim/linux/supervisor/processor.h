@@ -78,6 +78,10 @@ bool emulate_instruction(struct thread *thread);
 bool emulate_step(struct thread *thread);
 bool is_safe_to_step(const struct thread *thread);
 
+enum { BREAKPOINTS_MAX = 4 };
+/* Replaces the thread's hardware breakpoints, which let it continue after a stop. Returns false if there are none. */
+bool set_breakpoints(const struct thread *thread, const uint64_t *addresses, int count);
+
 /* Injected code. */
 
 extern const char injected_code[], injected_code_end[], code_clock_gettime[], code_gettimeofday[], code_missing[];

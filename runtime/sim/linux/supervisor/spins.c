@@ -24,7 +24,8 @@ enum {
   LOOP_LENGTH_MAX = 16384,
   /* A thread that uses no CPU time counts as blocked after this multiple of the limit. */
   BLOCKED_TICK_RATIO = 10,
-  NOT_SPINNING = -4,
+  /* A thread that has yielded this often in a row, for about five seconds, is in an endless loop. */
+  YIELDS_MAX = 60,
 };
 
 SAVED int compute_limit_seconds;
@@ -85,7 +86,7 @@ static uint64_t hash_writable_memory(const struct thread *thread) {
 }
 
 /* Executes one instruction. Returns false if that is not possible, or if it caused a stop, which is put in `status`. */
-static bool step(struct thread *thread, int *status) {
+bool step(struct thread *thread, int *status) {
   if (emulate_step(thread)) return true;
   if (!is_safe_to_step(thread)) return false;
   resume(thread, PTRACE_SINGLESTEP);
@@ -99,7 +100,8 @@ static bool step(struct thread *thread, int *status) {
 static int record_loop(struct thread *thread, int length_max, int *status) {
   for (int length = 0; length < length_max;) {
     loop[length++] = (struct loop_state){hash_registers(thread), stack_pointer(thread), instruction_pointer(thread)};
-    if (!step(thread, status)) return 0;
+    // A probe must not change the count of passes.
+    if (is_at_yield_point(thread) || !step(thread, status)) return 0;
     if (hash_registers(thread) == loop[0].registers) return length;
   }
   return 0;
@@ -185,16 +187,25 @@ static int64_t cpu_time_of(const struct thread *thread) {
   return time.tv_sec * SECOND + time.tv_nsec;
 }
 
-static _Noreturn void report_hang(const struct thread *thread, bool is_blocked) {
+static _Noreturn void report_hang(const struct thread *thread, bool is_blocked, uint64_t loop_address) {
   char path[32], name[32];
   snprintf(path, sizeof path, "/proc/%d/comm", thread->leader->id);
   int fd = open(path, O_RDONLY);
   check(fd, "read from /proc");
   ssize_t length = read(fd, name, sizeof name);
   check(length, "read from /proc");
-  send_event(HUNG, thread->program, is_blocked ? thread->call.number : -1, 0, name, length);
+  send_event(HUNG, thread->program, is_blocked ? thread->call.number : -1, loop_address, name, length);
   flush_events();
   _exit(1);
+}
+
+/* Stops a running thread. Returns a yield point for its loop, or 0. */
+static uint64_t interrupt_endless_loop(struct thread *thread) {
+  TRACE(PTRACE_INTERRUPT, thread->id, 0, 0);
+  int status = await_stop(thread->id);
+  // The thread's record is gone, and with it the name for the report.
+  if (status == GONE) fail("follow a thread that computes");
+  return status >> 16 == PTRACE_EVENT_STOP ? locate_loop(thread) : 0;
 }
 
 /* Loads the call that the thread has entered. Returns false if it stops only after a restore, which the schedule must not show. */
@@ -210,7 +221,8 @@ static bool enter_call(struct thread *thread) {
 int run_to_next_stop(struct thread *thread) {
   int64_t started = 0, limit = compute_limit_seconds * SECOND;
   int64_t probe_after = (int64_t)(thread->last_spin != 0 ? FIRST_PROBE_AFTER_SPIN : FIRST_PROBE) << thread->vain_probes;
-  int length_max = LOOP_LENGTH_MIN;
+  int length_max = LOOP_LENGTH_MIN, passes = 0;
+  update_breakpoints(thread);
   resume(thread, PTRACE_CONT);
   for (int64_t ticks = 0;;) {
     int status = await_stop_or_tick(thread->id);
@@ -218,7 +230,8 @@ int run_to_next_stop(struct thread *thread) {
       if (ticks++ == 0) started = cpu_time_of(thread);
       int64_t used = cpu_time_of(thread) - started;
       bool is_blocked = used < SECOND && ticks * tick_duration() > limit * BLOCKED_TICK_RATIO;
-      if (used > limit || is_blocked) report_hang(thread, is_blocked);
+      if (is_blocked) report_hang(thread, true, 0);
+      if (used > limit) report_hang(thread, false, interrupt_endless_loop(thread));
       if (used < probe_after) continue;
       status = interrupt(thread, length_max);
       if (status == SPINNING) thread->vain_probes = 0;
@@ -226,6 +239,9 @@ int run_to_next_stop(struct thread *thread) {
       probe_after *= 2;
       if (length_max < LOOP_LENGTH_MAX) length_max *= 2;
     }
+    status = count_pass(thread, status, &passes);
+    if (status == YIELDED && thread->consecutive_spins >= YIELDS_MAX) report_hang(thread, false, 0);
+    if (status == YIELDED) return SPINNING;
     if (status >> 16 == PTRACE_EVENT_SECCOMP && !enter_call(thread)) status = NOT_SPINNING;
     if (status != NOT_SPINNING && (status >> 16 != PTRACE_EVENT_STOP || is_group_stop(status))) return status;
     resume(thread, PTRACE_CONT);

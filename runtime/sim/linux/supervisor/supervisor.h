@@ -100,6 +100,8 @@ struct thread {
   int vain_probes;
   /* A hash of the instructions of the last loop in which the thread was suspended, or 0. */
   uint64_t last_spin;
+  /* The number of yield points for which it has breakpoints. */
+  int breakpoint_count;
   int consecutive_yields;
   bool has_polled_as_go;
   /* Set only while the thread sleeps. */
@@ -139,7 +141,7 @@ struct thread {
 
 /* The values of these four enumerations are the indexes in ../frames.ts, which describes each frame. */
 enum command {
-  BEGIN, CONFIGURE, REPORT_PATHS, MOUNT, MOUNT_PROJECT, MAKE_READ_ONLY,
+  BEGIN, CONFIGURE, YIELD_AT, REPORT_PATHS, MOUNT, MOUNT_PROJECT, MAKE_READ_ONLY,
   BECOME_CONTAINER, ENTER_IMAGE, SET_USER, SET_OWNERS, DESCRIBE_FILE, SHARE_PATHS,
   FOLLOW, INHERIT_TIMES, START, KILL, SIGNAL, PAUSE, SEND, SHUT_DOWN, CLOSE,
   THROTTLE, SET_STREAM_STATE, RUN, SAVE, RESTORE, END,
@@ -481,9 +483,11 @@ bool has_timer_signal(const struct thread *thread, int timer_id);
 handler handle_io_signal_request, handle_kill, handle_pause, handle_sigtimedwait;
 
 /* spins.c */
-enum { SPINNING = -2 };
+/* A thread that has YIELDED at a yield point is treated as if it were SPINNING. */
+enum { SPINNING = -2, NOT_SPINNING = -4, YIELDED = -5 };
 extern int compute_limit_seconds;
 void start_spin_timer(void);
+bool step(struct thread *thread, int *status);
 int run_to_next_stop(struct thread *thread);
 
 /* streams.c */
@@ -558,3 +562,10 @@ void interrupt_call(struct thread *thread, bool may_restart);
 
 /* transfers.c */
 handler handle_preadv2, handle_pwritev2, handle_copy_file_range, handle_splice, handle_mmap, handle_mprotect;
+
+/* yield-points.c */
+void add_yield_point(uint64_t address);
+bool is_at_yield_point(const struct thread *thread);
+void update_breakpoints(struct thread *thread);
+int count_pass(struct thread *thread, int status, int *passes);
+uint64_t locate_loop(struct thread *thread);

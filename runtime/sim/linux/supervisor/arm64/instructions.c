@@ -61,6 +61,13 @@ bool is_safe_to_step(const struct thread *thread) {
   return instruction >> 24 != CALL_INSTRUCTION >> 24 && !is_exclusive_store(instruction);
 }
 
+/* Not implemented. Here a thread would have to be stepped over each breakpoint that it reaches. */
+bool set_breakpoints(const struct thread *thread, const uint64_t *addresses, int count) {
+  (void)thread, (void)addresses, (void)count;
+  errno = ENOSYS;
+  return false;
+}
+
 /* Linux traps the timer's registers since version 6.12. */
 enum leak leak_of_processor(void) {
   int mode;

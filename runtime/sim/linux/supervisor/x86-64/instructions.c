@@ -24,6 +24,21 @@ bool emulate_step(struct thread *thread) {
   return false;
 }
 
+static bool set_debug_register(const struct thread *thread, int number, uint64_t value) {
+  size_t offset = offsetof(struct user, u_debugreg) + number * sizeof value;
+  return syscall(SYS_ptrace, (long)PTRACE_POKEUSER, (long)thread->id, offset, value) == 0 || errno == ESRCH;
+}
+
+bool set_breakpoints(const struct thread *thread, const uint64_t *addresses, int count) {
+  enum { CONTROL_REGISTER = 7 };
+  uint64_t enabled = 0;
+  for (int i = 0; i < count; i++) {
+    if (!set_debug_register(thread, i, addresses[i])) return false;
+    enabled |= 1 << 2 * i;
+  }
+  return set_debug_register(thread, CONTROL_REGISTER, enabled);
+}
+
 /* Applies to the supervisor itself. Returns false if the processor cannot trap CPUID. */
 static bool allow_cpuid(bool is_allowed) {
   return syscall(SYS_arch_prctl, ARCH_SET_CPUID, (long)is_allowed) == 0;

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
-import { describeCrashWindow } from './crash-window-text.ts';
+import { describeClusterCause } from './cluster-cause-text.ts';
 
-const window = { node: 'n2', fault: 'kill', atNs: 1.5e9, after: 'unlink /log', lastLogs: [], unusualLogs: [] };
+const describeCrashWindow = (crashWindow) => describeClusterCause({ crashWindow });
+const window = { node: 'n2', fault: 'kill', atNs: 1.5e9, after: 'unlink /log', lastLogs: [] };
 const moved = (distance, passes) => ({ distance, passes, operation: 'fsync /log.new' });
 
 test('a crash is called the cause if moving it has helped', () => {
@@ -10,7 +11,7 @@ test('a crash is called the cause if moving it has helped', () => {
     '  unlink /log',
     'Confirmed: the run passes if the crash comes 2 file operations earlier, after:',
     '  fsync /log.new',
-    'The run also fails if the crash comes up to 3 file operations later.',
+    'The run also fails if the crash comes 3 file operations later.',
   ]);
 });
 
@@ -24,4 +25,12 @@ test('a log line cannot control the terminal', () => {
   const lines = describeCrashWindow({ ...window, lastLogs: ['\u001b[2Jcleared'] });
   expect(lines.at(-1)).toContain('cleared');
   expect(lines.join()).not.toContain('\u001b');
+});
+
+test.each([
+  [{ passingRuns: 3 }, 'Compared with 3 similar runs that pass, only the failing run logs:'],
+  [{ passingRuns: 1, withoutFault: 'at 1 s kill n1' }, 'Without "at 1 s kill n1" the run passes, and does not log:'],
+])('a comparison of logs names the runs that it used: %j', (comparison, title) => {
+  const logComparison = { ...comparison, lines: [{ node: 'n1', atNs: 2e9, text: 'truncating the log' }] };
+  expect(describeClusterCause({ logComparison })).toEqual([title, '  2.000 s n1: truncating the log']);
 });

@@ -1,0 +1,21 @@
+/** The runs with which the explanation of a cluster's finding is tested. */
+
+import type { ProgramStep } from '../../harness/recording/program-steps.ts';
+import type { TimedFault } from '../../harness/schedule/fault-syntax.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+
+/** A simulated run with its trace. */
+export interface SteppedRun {
+  readonly steps: readonly ProgramStep[];
+  /** The faults as they were invoked, without selectors. */
+  readonly faults: readonly TimedFault[];
+}
+
+export interface RepeatedRun extends SteppedRun {
+  readonly hasPassed: boolean;
+  /** Whether it has the violation of the original run. */
+  readonly hasFailed: boolean;
+}
+
+/** Resolves with undefined if the run had no verdict. */
+export type Repeat = (spec: TestSpec) => Promise<RepeatedRun | undefined>;

@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+import { defaultSpec } from '../../harness/spec/spec.ts';
+import { withScheduleOf } from '../search/site-schedules.ts';
+import { compareLogs } from './passing-neighbours.ts';
+
+const spec = withScheduleOf(defaultSpec('etcd', 'set', 1, 3), ['at 1 s kill n1', 'at 2 s start n1']);
+const runWith = (...lines) => ({
+  faults: [{ at: 1e9 }],
+  steps: lines.map((text, index) => ({ kind: 'log', from: 'n1', sentNs: index * 1e9, text })),
+});
+const failing = runWith('listening for the clients', 'reading the old log', 'dropping a torn entry');
+const passing = (...lines) => ({ ...runWith(...lines), hasPassed: true });
+const lacksKill = ({ schedule }) => !String(schedule.faults).includes('kill');
+
+test('a line that the fault always causes is not unusual', async () => {
+  const repeat = async (changed) => (lacksKill(changed) ? passing() : passing('reading the old log'));
+  expect(await compareLogs(spec, failing, [], repeat)).toEqual({
+    passingRuns: 4,
+    lines: [{ node: 'n1', atNs: 2e9, text: 'dropping a torn entry' }],
+  });
+});
+
+test('the run without a fault is compared alone if the passing runs have every line', async () => {
+  const all = failing.steps.map(({ text }) => text);
+  const repeat = async (changed) => (lacksKill(changed) ? passing(all[1]) : passing(...all));
+  expect(await compareLogs(spec, failing, [], repeat)).toMatchObject({
+    withoutFault: 'at 1 s kill n1',
+    lines: [{ text: 'dropping a torn entry' }],
+  });
+});
+
+test('runs that fail or have no verdict are not compared', async () => {
+  const repeat = async (changed) => (lacksKill(changed) ? undefined : { ...runWith(), hasPassed: false });
+  expect(await compareLogs(spec, failing, [], repeat)).toBeUndefined();
+});
+
+test('known passing runs make further ones unnecessary', async () => {
+  const comparison = await compareLogs(spec, failing, [runWith('reading the old log')], () => expect.unreachable());
+  expect(comparison).toMatchObject({ passingRuns: 1, lines: [{ text: 'dropping a torn entry' }] });
+});
