@@ -23,6 +23,7 @@ import { type RacesOptions, races } from './races/races.ts';
 import { type RunOptions, run } from './runs/run.ts';
 import { runMany } from './runs/run-many.ts';
 import { checkStore } from './runs/writable.ts';
+import type { AddedOptions } from './simulator/restarts.ts';
 
 const plainTerminal = { colours: false, columns: 120 };
 
@@ -45,15 +46,15 @@ export async function describeFailure<State, Config, B extends Body, D extends D
   let failure: Summary | undefined;
   let spec: TestSpec | undefined;
   const boots = new Map<number, BootOptions>();
-  let moved: { readonly supervised: true } | undefined;
+  let added: AddedOptions = {};
   const withSeed = (seed: number, boot = boots.get(seed)): string =>
-    `this test with ${Object.entries({ seed, ...boot, ...moved })
-      .map(([name, value]) => `${name}: ${value}`)
+    `this test with ${Object.entries({ seed, ...boot, ...added })
+      .map(([name, value]) => `${name}: ${Array.isArray(value) ? JSON.stringify(value) : value}`)
       .join(', ')}`;
   const onProgress = (event: ProgressEvent): unknown => {
     if (event.type === 'start') spec = event.spec;
     if (event.type === 'restart') {
-      moved = { supervised: true };
+      added = { ...added, ...event.options };
       boots.clear();
     }
     if (event.type === 'notice') onWarning(event.message);
@@ -74,7 +75,7 @@ export async function describeFailure<State, Config, B extends Body, D extends D
   const [unknown] = all.unknownRuns;
   // An unknown run is not stored. Only the simulator can repeat it.
   if (failure === undefined && unknown !== undefined && isSimulated)
-    failure = await run({ ...test, seed: unknown.seed, ...boots.get(unknown.seed), ...moved, store });
+    failure = await run({ ...test, seed: unknown.seed, ...boots.get(unknown.seed), ...added, store });
   const expected = `expected a valid run, but it is ${all.valid === false ? 'invalid' : 'unknown'}:`;
   // A scenario that keeps state has another verdict each time.
   if (

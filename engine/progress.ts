@@ -29,8 +29,14 @@ export interface StartEvent {
 export type ProgressEvent =
   /** The input is valid, and the work begins. If the callback returns a promise for this event, the work waits for it. */
   | StartEvent
-  /** The work begins again with the option `supervised`, because a Node.js program needs it. Earlier runs no longer count. */
-  | { readonly type: 'restart' }
+  /** The work begins again with options that a program needs. Earlier runs no longer count. */
+  | {
+      readonly type: 'restart';
+      readonly options?: {
+        readonly supervised?: boolean | undefined;
+        readonly yieldAt?: readonly string[] | undefined;
+      };
+    }
   /** Something may make the verdict unknown or less meaningful. */
   | { readonly type: 'warning' | 'notice'; readonly message: string }
   /** The runtime of a single run reports a step, such as building an image. Without `onProgress`, it goes to stderr. */

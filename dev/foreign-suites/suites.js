@@ -36,5 +36,5 @@ export const knownDifferences = {
   'test_subprocess POSIXProcessTestCase.test_preexec_fork_failure':
     'it skips itself, because RLIMIT_NPROC does not apply if ftest runs as root',
   'test_threading InterruptMainTests.test_can_interrupt_tight_loops':
-    'a thread that counts without a system call is not preempted',
+    'interpreted code without a system call is not preempted',
 };

@@ -51,7 +51,9 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
   ];
   const cause = describeClusterCause(outcome?.results ?? {});
   // The summary names the file that has the trace.
-  const hasTrace = cause.length === 0 || !hasOnlyNativeNodes(outcome!.results);
+  const { crashWindow, logComparison } = outcome?.results ?? {};
+  const isExplained = crashWindow !== undefined || (logComparison?.lines.length ?? 0) > 0;
+  const hasTrace = !isExplained || !hasOnlyNativeNodes(outcome!.results);
   const traceLines = [
     hasTrace ? 'Trace:' : 'Faults:',
     ...(hasTrace ? events : spec.schedule!.faults.map(displayText)).map((sentence) => `  ${sentence}`),

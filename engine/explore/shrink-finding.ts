@@ -108,7 +108,8 @@ function shrinkerOf(
   const recordings = new WeakMap<TestSpec, RecordedSchedule | undefined>();
   return {
     width: workers.width,
-    tuningParameters: system && [...tuningParametersOf(system), ...exploredOptionsOf(system)].map(({ name }) => name),
+    tuningParameters: system && tuningParametersOf(system).map(({ name }) => name),
+    exploredOptions: system && exploredOptionsOf(system).map(({ name }) => name),
     isOver,
     workloadForExplicitOps: (name) => workloadForExplicitOps(name, finding.spec, registry),
     record: async (spec) =>

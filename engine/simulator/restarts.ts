@@ -61,7 +61,7 @@ export async function withRestarts<Options extends object, Result>(
       const restart = restartAfter(error);
       if (restart === undefined || tried.has(JSON.stringify(restart.options))) throw error;
       tried.add(JSON.stringify(restart.options));
-      session.emit({ type: 'restart' });
+      session.emit({ type: 'restart', options: restart.options });
       if (!options.quiet && session.isObserved) session.emit({ type: 'notice', message: restart.notice });
       else if (!options.quiet) process.stderr.write(`ftest: ${restart.notice}\n`);
       current = { ...current, seed, ...restart.options };

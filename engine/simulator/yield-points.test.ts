@@ -29,7 +29,7 @@ function projectWith(goal) {
   return cwd;
 }
 
-const run = (cwd, ...args) => ftest(args, { cwd, environment: { FTEST_STEP_LIMIT: '2' } });
+const run = (cwd, ...args) => ftest(args, { cwd, environment: { FTEST_STEP_LIMIT: '1' } });
 const firstRun = ['wait', '--runtime', 'sim', '--seed', '1', '--json', '--no-report'];
 const logOf = (cwd, { store }) => execFileSync('cat', [`${store}/nodes/n1.log`], { cwd, encoding: 'utf8' });
 
@@ -47,8 +47,15 @@ describe.runIf(hasSupervisor && process.arch === 'x64')('a loop that counts with
     expect(logOf(cwd, JSON.parse(second.stdout))).toBe(logOf(cwd, results));
   });
 
+  test('is not a finding of a search', async () => {
+    const args = 'explore wait --runtime sim --seed 1 --workers 1 --rounds 1 --no-report';
+    const { stdout, stderr } = await run(projectWith(1), ...args.split(' '));
+    expect(stderr).toContain('starting again with --yield-at');
+    expect(stdout).toContain('no violation found');
+  });
+
   test('still ends the run if no other thread can end it', async () => {
     const { code, stderr } = await run(projectWith(2), ...firstRun);
-    expect({ code, stderr }).toEqual({ code: 254, stderr: expect.stringContaining('without a system call') });
+    expect({ code, stderr }).toEqual({ code: 254, stderr: expect.stringContaining('stayed in a loop at --yield-at') });
   });
 });

@@ -35,10 +35,21 @@ test.each([`at 1 s kill n1 on io:${nameOf(50)}`, 'at 1.0505 s kill n1'])(
       earlier: { distance: 38, operation: nameOf(12), passes: true },
       later: { distance: 21, operation: nameOf(71), passes: true },
     });
-    expect(runs).toBeLessThan(26);
+    expect(runs).toBeLessThan(27);
   },
 );
 
 test('makes only one experiment if a crash at a fixed time also fails a second later', async () => {
   expect(await windowOf('at 1.0505 s kill n1', 0, 99)).toEqual({ window: undefined, runs: 2 });
+});
+
+test('does not blame the last file operation if a crash directly after it passes', async () => {
+  const repeat = async (spec) => {
+    const [{ at, fault, trigger }] = entriesOf(spec);
+    const hasFailed = trigger === undefined && at === 5e9;
+    const crashNs = trigger === undefined ? at : steps.at(-1).sentNs;
+    return { steps, faults: [{ at: crashNs, fault }], hasFailed, hasPassed: !hasFailed };
+  };
+  const spec = withScheduleOf(defaultSpec('etcd', 'set', 1, 3), ['at 5 s kill n1']);
+  expect(await findCrashWindow(spec, await repeat(spec), repeat)).toBeUndefined();
 });

@@ -74,7 +74,9 @@ class CrashWindowSearch {
     const preceding = own.slice(0, own.indexOf(step)).filter(({ sentNs }) => sentNs >= this.#earliestNs);
     const delayedNs = atNs + lookAheadNs;
     const delayed = await this.#repeat(this.#withCrash({ at: delayedNs }, delayedNs));
-    if (!isTriggered && !delayed?.hasPassed) return undefined;
+    // The last file operation before a fixed time may be long past, and then says nothing about the crash.
+    if (!isTriggered && !(delayed?.hasPassed && (await this.#crashAfter(step, this.#failing))?.hasFailed))
+      return undefined;
     const following = (delayed ? fileStepsOf(delayed, node) : []).filter(
       ({ sentNs }) => sentNs > atNs && sentNs < delayedNs,
     );

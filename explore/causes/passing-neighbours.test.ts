@@ -20,13 +20,10 @@ test('a line that the fault always causes is not unusual', async () => {
   });
 });
 
-test('the run without a fault is compared alone if the passing runs have every line', async () => {
+test('no line is blamed on a fault if a passing run with that fault has it too', async () => {
   const all = failing.steps.map(({ text }) => text);
-  const repeat = async (changed) => (lacksKill(changed) ? passing(all[1]) : passing(...all));
-  expect(await compareLogs(spec, failing, [], repeat)).toMatchObject({
-    withoutFault: 'at 1 s kill n1',
-    lines: [{ text: 'dropping a torn entry' }],
-  });
+  const repeat = async (changed) => (lacksKill(changed) ? passing() : passing(...all));
+  expect(await compareLogs(spec, failing, [], repeat)).toEqual({ passingRuns: 4, lines: [] });
 });
 
 test('runs that fail or have no verdict are not compared', async () => {

@@ -13,7 +13,7 @@ import type { AimedFault } from './site-faults.ts';
 import { entriesOf } from './site-schedules.ts';
 
 /** The kinds of the other checkers are anomalies, of which one bug causes several. */
-const checkersWithRules = ['invariants', 'nodes', 'scenario', 'assertions', errorsChecker];
+const checkersWithRules = ['invariants', 'nodes', 'scenario', 'assertions', 'watch', errorsChecker];
 
 export const symptomOf = ({ violation: { checker, kind } }: Finding): string =>
   checkersWithRules.includes(checker) ? `${checker} ${kind}` : checker;

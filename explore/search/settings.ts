@@ -37,7 +37,7 @@ export interface SearchSpace {
   readonly workloads: readonly string[];
   /** The same workloads, grouped by their service. */
   readonly services: readonly (readonly string[])[];
-  /** Those whose clients stay with one node, because they have a session there. */
+  /** The workloads whose clients stay with one node, because they have a session there. */
   readonly sessionWorkloads?: readonly string[];
   /** Whether the nodes report which of them are primaries. */
   readonly hasPrimaries: boolean;

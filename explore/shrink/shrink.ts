@@ -46,6 +46,8 @@ export interface Shrinker {
   readonly width: number;
   /** The names of the target's tuning parameters. */
   readonly tuningParameters?: readonly string[] | undefined;
+  /** The names of the target's options that the search may have set. */
+  readonly exploredOptions?: readonly string[] | undefined;
   /** Records a run as a schedule. Returns undefined if it did not finish in time. */
   record(spec: TestSpec): Promise<RecordedSchedule | undefined>;
   /**
@@ -409,21 +411,25 @@ const scenarioOptions = [flagOf('faultsUntil'), flagOf('failOnError'), flagOf('t
 /** Without these options, the simulator could not run the programs. */
 const simulatorOptions = [flagOf('supervised'), flagOf('yieldAt')];
 
-const withoutOptions = (spec: TestSpec, { tuningParameters = [] }: Shrinker): readonly TestSpec[] =>
+const withoutOptions = (
+  spec: TestSpec,
+  { tuningParameters = [], exploredOptions = [] }: Shrinker,
+): readonly TestSpec[] =>
   Object.keys(spec.options)
     .filter((name) => !permissiveOptions.includes(name) && !releaseOptions.includes(name))
     .filter((name) => !bootFields.map(flagOf).includes(name) && !simulatorOptions.includes(name))
     .filter((name) => !(spec.isScenario && scenarioOptions.includes(name)))
     .flatMap((name) => {
-      if (name === flagOf('targetOption')) return withoutTuning(spec, tuningParameters);
+      if (name === flagOf('targetOption'))
+        return [tuningParameters, exploredOptions].flatMap((names) => withoutTargetOptions(spec, names));
       const { [name]: _, ...options } = spec.options;
       return { ...spec, options };
     });
 
 /** Keeps the other target options. They select the system, and another system may have another bug with the same symptom. */
-function withoutTuning(spec: TestSpec, tuningParameters: readonly string[]): readonly TestSpec[] {
+function withoutTargetOptions(spec: TestSpec, names: readonly string[]): readonly TestSpec[] {
   const all = targetOptionsOf(spec);
-  const kept = all.filter((pair) => !tuningParameters.some((name) => pair.startsWith(`${name}=`)));
+  const kept = all.filter((pair) => !names.some((name) => pair.startsWith(`${name}=`)));
   return kept.length === all.length ? [] : [withOptions(spec, { targetOption: kept.join(',') || undefined })];
 }
 

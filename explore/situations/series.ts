@@ -124,18 +124,18 @@ class Series {
   readonly #space: SearchSpace;
   readonly #random: Random;
   readonly #bootSeed: number;
-  readonly #usual: Choices;
+  readonly #defaults: Choices;
 
   constructor(number: number, space: SearchSpace, random: Random) {
     this.#number = number;
     this.#space = space;
     this.#random = random;
     this.#bootSeed = random.below(2 ** 31);
-    this.#usual = choicesOf(number, space, random);
+    this.#defaults = choicesOf(number, space, random);
   }
 
   surveys(): readonly Survey[] {
-    const isTuned = this.#usual.tuning.length > 0;
+    const isTuned = this.#defaults.tuning.length > 0;
     const absences: Situations = (stage) => [
       ...(isTuned ? longAbsenceOf(stage) : []),
       ...(isTuned || this.#space.tuningParameters.length === 0 ? isolationOf(stage) : []),
@@ -145,7 +145,7 @@ class Series {
   }
 
   #surveysOf(changes: Partial<Choices>, rank: number, situations: Situations): readonly Survey[] {
-    const choices = { ...this.#usual, ...changes };
+    const choices = { ...this.#defaults, ...changes };
     const stage = stageOf(choices, this.#space, this.#random);
     return situations(stage).map((situation) => {
       const spec = specOf(situation, choices, this.#space, this.#random);
@@ -156,7 +156,7 @@ class Series {
   /** The first series tries each service. */
   #repeatedOperations(): readonly Survey[] {
     const { services, sessionWorkloads = [] } = this.#space;
-    const workloads = this.#number === 0 ? services.map(([workload]) => workload!) : [this.#usual.workload];
+    const workloads = this.#number === 0 ? services.map(([workload]) => workload!) : [this.#defaults.workload];
     return workloads
       .filter((workload) => !sessionWorkloads.includes(workload))
       .flatMap((workload) =>
@@ -166,8 +166,11 @@ class Series {
 
   /** Watches, locks, and consumers must survive whatever their node does to its state. */
   #sessions(): readonly Survey[] {
-    const { base, fixed, sessionWorkloads = [] } = this.#space;
-    const workloads = sessionWorkloads.filter((name) => !fixed.has('workload') || name === base.workload);
+    const { base, fixed, workloads: searched, sessionWorkloads = [] } = this.#space;
+    // No session survives a load balancer.
+    if ((specOptions(base).balance ?? 'own') !== 'own') return [];
+    const usable = fixed.has('workload') ? [base.workload] : searched;
+    const workloads = sessionWorkloads.filter((name) => usable.includes(name));
     const isolation: Situations = (stage) => isolationOf(stage).map((each) => ({ ...each, isWithoutCrashes: true }));
     return Array.from({ length: sessionRounds }, (_, round) => {
       const rank = ranks.sessions + round * ranks.perRound;

@@ -62,6 +62,15 @@ describe('the situations', () => {
     }
   });
 
+  test.each([{ workloads: ['set'] }, { base: { options: { balance: 'round-robin' } } }])(
+    'have no sessions with %j',
+    (fields) => {
+      expect(namesOf(surveysOf(0, { sessionWorkloads: ['register'], ...fields }))).not.toContain(
+        'catch-up after an isolation',
+      );
+    },
+  );
+
   test('let the likeliest successors of the leader have a short outage', () => {
     const overlaps = surveysOf(0).filter(({ situation }) => situation.name === 'overlapping outages');
     expect(overlaps.slice(0, 2).map(({ spec }) => spec.schedule.faults.slice(1, 4))).toEqual(

@@ -2,8 +2,6 @@
 export interface LogComparison {
   /** The number of passing runs that were compared. */
   readonly passingRuns: number;
-  /** Set if only the run without this entry of the schedule was compared, because all passing runs together have every kind of line. */
-  readonly withoutFault?: string | undefined;
   /** The first line of each kind that those runs lack, from the first fault on. */
   readonly lines: readonly {
     readonly node: string;

@@ -80,9 +80,9 @@ export const failureClasses: Readonly<Record<string, new (message: string) => Er
   WorkerEnded,
 };
 
-/** Whether an error is a bug of the system under test. */
+/** Whether an error is a bug of the system under test. A loop is not, as long as a further yield point might end it. */
 export const isNodeFailure = (error: unknown): error is NodeThrew | ProgramHung =>
-  error instanceof NodeThrew || error instanceof ProgramHung;
+  error instanceof NodeThrew || (error instanceof ProgramHung && error.yieldAt === undefined);
 
 /** Whether an error comes from the description of the test, so that every run would end with it. */
 export const isDefinitionFailure = (error: unknown): error is BadInput | DefinitionThrew =>

@@ -27,10 +27,10 @@ test('a log line cannot control the terminal', () => {
   expect(lines.join()).not.toContain('\u001b');
 });
 
-test.each([
-  [{ passingRuns: 3 }, 'Compared with 3 similar runs that pass, only the failing run logs:'],
-  [{ passingRuns: 1, withoutFault: 'at 1 s kill n1' }, 'Without "at 1 s kill n1" the run passes, and does not log:'],
-])('a comparison of logs names the runs that it used: %j', (comparison, title) => {
-  const logComparison = { ...comparison, lines: [{ node: 'n1', atNs: 2e9, text: 'truncating the log' }] };
-  expect(describeClusterCause({ logComparison })).toEqual([title, '  2.000 s n1: truncating the log']);
+test('a comparison of logs says how many runs it used', () => {
+  const logComparison = { passingRuns: 3, lines: [{ node: 'n1', atNs: 2e9, text: 'truncating the log' }] };
+  expect(describeClusterCause({ logComparison })).toEqual([
+    'Compared with 3 similar runs that pass, only the failing run logs:',
+    '  2.000 s n1: truncating the log',
+  ]);
 });

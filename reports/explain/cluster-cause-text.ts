@@ -31,13 +31,11 @@ function describeCrashWindow(window: CrashWindow): readonly string[] {
   ];
 }
 
-function describeLogComparison({ passingRuns, withoutFault, lines }: LogComparison): readonly string[] {
+function describeLogComparison({ passingRuns, lines }: LogComparison): readonly string[] {
   const others = `${plural(passingRuns, 'similar run')} that ${passingRuns === 1 ? 'passes' : 'pass'}`;
   if (lines.length === 0) return [`Every kind of log line also occurs in ${others}.`];
   return section(
-    withoutFault === undefined
-      ? `Compared with ${others}, only the failing run logs:`
-      : `Without "${withoutFault}" the run passes, and does not log:`,
+    `Compared with ${others}, only the failing run logs:`,
     lines.map(({ node, atNs, text }) => `${displayTime(atNs)} ${node}: ${text}`),
   );
 }

@@ -4,6 +4,7 @@ import type { Verdict } from '../../checkers/checker.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import type { Results } from '../../harness/results/results.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { displayCount, displayText, displayTime, plural } from '../../history/display.ts';
 import { describeClusterCause } from '../explain/cluster-cause-text.ts';
 import { asSentence } from '../explain/field-text.ts';
@@ -89,8 +90,9 @@ function traceLine(line: string): Markup {
   return markup`<span><span>${margin}</span><span>${before}${marked ? markup`<b>${marked}</b>${after}` : null}\n</span></span>`;
 }
 
+/** Stored results are untrusted, so a malformed explanation is left out. */
 export function renderClusterCause(results: Results): Markup | null {
-  const lines = describeClusterCause(results);
+  const lines = orUndefined(() => describeClusterCause(results)) ?? [];
   if (lines.length === 0) return null;
   return markup`<h3>Experiments</h3><pre class="trace" tabindex="0">${lines.map((line) => traceLine(line))}</pre>`;
 }

@@ -11,7 +11,9 @@ interface SituationRow {
 
 function outcomeOf({ isReached, sites, crashedSites }: SituationRow): string {
   if (!isReached) return 'never reached';
-  return sites === 0 ? 'no file operation' : `crashed at ${crashedSites} of ${plural(sites, 'file operation')}`;
+  return sites === 0
+    ? 'reached, with no file operation to crash at'
+    : `crashed at ${crashedSites} of ${plural(sites, 'file operation')}`;
 }
 
 /** Returns lines with a final newline, or nothing if the search had no situations. */

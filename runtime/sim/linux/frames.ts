@@ -97,7 +97,7 @@ export const events = [
   'reply',
   /** An error number. The payload names the action. */
   'failed',
-  /** A program, and the call in which it is blocked, or -1 if it computes, and a yield point for its loop or 0. The payload names the process. */
+  /** A program, and the call in which it is blocked, or -1 if it computes, and a yield point for its loop, 0 if there is none, or -1 if it has one. The payload names the process. */
   'hung',
   // The supervisor continues after the remaining events. Each ends with its time, and the first three start with a stream.
   /** The stream of the request that the writer was serving, or 0. */

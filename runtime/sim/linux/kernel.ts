@@ -324,6 +324,10 @@ export class Kernel implements Channel {
       return new Error(
         `${id} is blocked in ${callNames[callNumber]} in the process ${process}, which the supervisor did not expect`,
       );
+    if (loopAddress === -1)
+      return new ProgramHung(
+        `${id} stayed in a loop at --yield-at ${this.#kernels.yieldPoints} for 5 simulated seconds without a system call in the process ${process}; if it is not an endless loop, omit that option, and set FTEST_STEP_LIMIT to more seconds`,
+      );
     return new ProgramHung(
       `${id} computed for ${stepLimitS} s without a system call in the process ${process}; if it is not an endless loop, set FTEST_STEP_LIMIT to more seconds`,
       loopAddress === 0 ? undefined : [...(this.#kernels.yieldPoints ?? []), `0x${loopAddress.toString(16)}`],

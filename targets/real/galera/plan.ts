@@ -106,13 +106,15 @@ export function plan({ id, address, members, options, tls, programDir }: Placeme
     .map(([name, value]) => `--${name}='${value}'`)
     .join(' ')} "$@"`;
   const ownIndex = members.findIndex((member) => member.id === id);
+  // The installer gives its folders to --user, which only root may do, and a simulated node is not root.
   // The server must not listen while it recovers its position, or the node would appear ready.
   const script = `cd ${volume}
 if [ ! -e begun ]; then
   mkdir -p ${folder} tmp
   echo "${rootFromAnywhere}" > root.sql
+  [ "$(id -u)" = 0 ] && user=--user=root
   mariadb-install-db --no-defaults ${programDir ? `--basedir='${base}' ` : ''}--auth-root-authentication-method=normal --extra-file=${volume}/root.sql \\
-    --force --user=root --datadir=${folder} --tmpdir=${volume}/tmp --skip-test-db > install.log 2>&1 || {
+    --force $user --datadir=${folder} --tmpdir=${volume}/tmp --skip-test-db > install.log 2>&1 || {
     cat install.log
     exit 1
   }

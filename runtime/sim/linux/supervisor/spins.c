@@ -26,6 +26,8 @@ enum {
   BLOCKED_TICK_RATIO = 10,
   /* A thread that has yielded this often in a row, for about five seconds, is in an endless loop. */
   YIELDS_MAX = 60,
+  /* The event HUNG has this in place of an address for such a thread. */
+  LOOP_AT_YIELD_POINT = -1,
 };
 
 SAVED int compute_limit_seconds;
@@ -187,7 +189,7 @@ static int64_t cpu_time_of(const struct thread *thread) {
   return time.tv_sec * SECOND + time.tv_nsec;
 }
 
-static _Noreturn void report_hang(const struct thread *thread, bool is_blocked, uint64_t loop_address) {
+static _Noreturn void report_hang(const struct thread *thread, bool is_blocked, int64_t loop_address) {
   char path[32], name[32];
   snprintf(path, sizeof path, "/proc/%d/comm", thread->leader->id);
   int fd = open(path, O_RDONLY);
@@ -240,7 +242,7 @@ int run_to_next_stop(struct thread *thread) {
       if (length_max < LOOP_LENGTH_MAX) length_max *= 2;
     }
     status = count_pass(thread, status, &passes);
-    if (status == YIELDED && thread->consecutive_spins >= YIELDS_MAX) report_hang(thread, false, 0);
+    if (status == YIELDED && thread->consecutive_spins >= YIELDS_MAX) report_hang(thread, false, LOOP_AT_YIELD_POINT);
     if (status == YIELDED) return SPINNING;
     if (status >> 16 == PTRACE_EVENT_SECCOMP && !enter_call(thread)) status = NOT_SPINNING;
     if (status != NOT_SPINNING && (status >> 16 != PTRACE_EVENT_STOP || is_group_stop(status))) return status;

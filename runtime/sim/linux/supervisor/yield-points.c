@@ -72,7 +72,7 @@ static int move_on(struct thread *thread, int count) {
 
 /*
  * Handles a stop if it is at a yield point, and otherwise returns it unchanged. Returns NOT_SPINNING if the thread keeps its turn.
- * Every second yield is elsewhere in the loop, because the thread may hold a lock at the point itself.
+ * Half of the yields are elsewhere in the loop, because the thread may hold a lock at the point itself.
  */
 int count_pass(struct thread *thread, int status, int *passes) {
   if (thread->breakpoint_count == 0 || status < 0 || status >> 8 != SIGTRAP) return status;
@@ -83,7 +83,7 @@ int count_pass(struct thread *thread, int status, int *passes) {
   int spins = thread->consecutive_spins;
   if (++*passes < PASSES_MIN << (spins < PASSES_DOUBLINGS ? spins : PASSES_DOUBLINGS)) return NOT_SPINNING;
   load_registers(thread);
-  return move_on(thread, spins % 2 == 0 ? 1 : 1 + random_below(MOVE_MAX));
+  return move_on(thread, random_below(2) == 0 ? 1 : 1 + random_below(MOVE_MAX));
 }
 
 /*
