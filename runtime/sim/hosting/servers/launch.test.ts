@@ -1,3 +1,4 @@
+import { execa } from 'execa';
 import { expect, test } from 'vitest';
 import { errorWith } from '../../../../dev/testing/error-with.ts';
 import { useCluster } from '../../nodejs/testing/cluster.ts';
@@ -61,6 +62,13 @@ test.for([
   ['warn-with-error-code', 'exit 1'],
 ])('--unhandled-rejections=%s', async ([mode, expected]) => {
   expect(await outputOf(`node --no-warnings --unhandled-rejections=${mode} rejects.js`, files)).toEqual([expected]);
+});
+
+test('a rejection still reaches its program after ftest has run a child process', async () => {
+  const command = 'node --no-warnings --unhandled-rejections=warn-with-error-code rejects.js';
+  await outputOf(command, files);
+  await execa('true');
+  expect(await outputOf(command, files)).toEqual(['exit 1']);
 });
 
 test("the zone of ftest's own process is accepted", async () => {

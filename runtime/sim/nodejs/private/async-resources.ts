@@ -57,7 +57,23 @@ export function observeResources(): () => void {
   };
 }
 
-/** Gives each error to the incarnation that caused it, and drops the ticks of one that has ended. */
+let routingEmit: unknown;
+
+/**
+ * Gives uncaught errors and unhandled rejections to the incarnation that caused them. It must be called before each batch of events,
+ * because signal-exit, which execa uses, puts back the `process.emit` that it found when it was imported.
+ */
+export function routeProcessErrors(): void {
+  if (process.emit === routingEmit) return;
+  patch(process, 'emit', (incarnation, event, error, promise) => {
+    if (event === 'uncaughtException') incarnation.threw(error);
+    if (event === 'unhandledRejection') incarnation.threw(error, promise);
+    return true;
+  });
+  routingEmit = process.emit;
+}
+
+/** Gives the errors of ticks to the incarnation that caused them, and drops the ticks of one that has ended. */
 export function installErrorRouting(): void {
   // An exception must not leave the tick queue, or Node would run the remaining ticks after the next event.
   const nextTick = patch(process, 'nextTick', (incarnation, work, ...args) =>
@@ -66,11 +82,6 @@ export function installErrorRouting(): void {
   const queue = patch(globalThis, 'queueMicrotask', (incarnation, work) =>
     queue(typeof work === 'function' ? () => incarnation.call(work) : work),
   );
-  patch(process, 'emit', (incarnation, event, error, promise) => {
-    if (event === 'uncaughtException') incarnation.threw(error);
-    if (event === 'unhandledRejection') incarnation.threw(error, promise);
-    return true;
-  });
   // Node prints each of its own warnings once per thread, so only the first run would log it.
   patch(process, 'emitWarning', () => {});
 }
