@@ -44,6 +44,7 @@ const builtEtcd = (version: string): Release => ({
 });
 const newEtcd = builtEtcd('3.6.18');
 const etcdSearch = 'explore etcd --runtime sim --seed 1 --for 2m --keep-going';
+const longEtcdSearch = 'explore etcd --runtime sim --seed 1 --for 10m --keep-going';
 const raftStore: Release = {
   name: 'hashicorp-raft',
   version: '1.7.3',
@@ -76,6 +77,11 @@ export const entries: readonly Entry[] = [
       'found in the first run of 3 of 3 searches. Within the default budget, a finding shrank to 3 s without faults, which reproduced it in 1 of 3 runs.',
     fixed: postgres('13.2'),
     onFixed: 'no violation in a search of five CPU minutes and 17 runs.',
+    simulated: {
+      command: 'explore postgres --runtime sim --seed 1 --for 10m',
+      result:
+        '`explore` finds it after six minutes with seed 1 and one worker. The growth of its contention runs was tuned with this bug known.',
+    },
   },
   {
     name: 'etcd-14370',
@@ -106,10 +112,14 @@ export const entries: readonly Entry[] = [
       a defragmentation, after which that member's digest differs. The search's situations were tuned with this bug known.`,
     command: etcdSearch,
     affected: builtEtcd('3.5.2'),
-    onAffected: 'found with the seeds 1 to 3, within a minute with one worker. Each search found `etcd-14370` first.',
+    onAffected: 'found with the seeds 1 to 3, within a minute with one worker.',
     fixed: builtEtcd('3.5.6'),
     onFixed: 'the three runs that fail on 3.5.2 are valid.',
-    simulated: { command: etcdSearch, result: 'it shrinks to one defragmentation and one kill.' },
+    simulated: {
+      command: etcdSearch,
+      result:
+        'it shrinks to one defragmentation and one kill, whose window opens with the first commit of the defragmentation.',
+    },
   },
   {
     name: 'etcd-18089',
@@ -120,15 +130,16 @@ export const entries: readonly Entry[] = [
       rests on etcd's table of bugs, its changelog, and its source. Debian's 3.4.23 is affected too.`,
     command:
       'etcd --runtime namespace --workload watch --nodes 1 --concurrency 6 --time-limit 10 --nemesis operation --operation compact --seed 2',
+    foundBy: 'chosen options; in the simulator, `explore` without hints',
     affected: oldEtcd,
     onAffected:
       'found in 3 of 4 runs with the seeds 1 to 4, each with 10 s of load. Without hints, `explore` found it in 1 of 3 searches, after 8 runs; the others ended at `etcd-14370`.',
     fixed: newEtcd,
     onFixed: 'valid in 4 of 4 runs.',
     simulated: {
-      command:
-        'etcd --runtime sim --workload watch --nodes 1 --concurrency 6 --time-limit 3 --nemesis operation --operation compact --nemesis-interval 0.5 --seed 1',
-      result: 'found with 3 s of load, and shrunk to one period of compactions.',
+      command: longEtcdSearch,
+      result:
+        '`explore` finds it within five minutes with seed 1 and one worker, in repeated operations. Their period was tuned with this bug known.',
     },
   },
   {
@@ -137,18 +148,19 @@ export const entries: readonly Entry[] = [
     title: 'etcd: a progress notification overtakes events',
     about: `A requested progress notification arrives before the events that it covers
       ([issue 15220](https://github.com/etcd-io/etcd/issues/15220)). The attribution rests on etcd's table of bugs, its
-      changelog, and its source. Clients request such notifications only with \`progress=requested\`, because the bug would
-      otherwise end every search of an affected release.`,
+      changelog, and its source. Clients request such notifications only with \`progress=requested\`, which a search in the
+      simulator sets in some runs.`,
     command:
       'etcd --runtime namespace --workload watch --nodes 1 --concurrency 4 --time-limit 5 --target-option progress=requested --seed 1',
+    foundBy: 'chosen options; in the simulator, `explore` without hints',
     affected: oldEtcd,
     onAffected: 'found in 1 of 1 runs, with 5 s of load.',
     fixed: newEtcd,
     onFixed: 'valid in 1 of 1 runs.',
     simulated: {
-      command:
-        'etcd --runtime sim --workload watch --nodes 1 --concurrency 4 --time-limit 1 --target-option progress=requested --seed 1',
-      result: 'found with 1 s of load and no fault.',
+      command: longEtcdSearch,
+      result:
+        '`explore` finds it within four minutes with seed 1 and one worker. It shrinks to seven ops and no fault.',
     },
   },
   {
@@ -159,10 +171,16 @@ export const entries: readonly Entry[] = [
       ([issue 15271](https://github.com/etcd-io/etcd/issues/15271)). n3 logs \`restored mvcc store\`, and a watch there goes
       from revision 186 back to 3.`,
     command: 'etcd --runtime namespace --schedule docs/examples/etcd-lagging-watch.yaml --seed 1',
+    foundBy: 'a schedule; in the simulator, `explore` without hints',
     affected: oldEtcd,
     onAffected: 'found in 1 of 1 runs, which took 71 s.',
     fixed: newEtcd,
     onFixed: 'valid in 1 of 1 runs, in which the member also applied a snapshot.',
+    simulated: {
+      command: longEtcdSearch,
+      result:
+        '`explore` finds it within four minutes with seed 1 and one worker, in the catch-up after an isolation. That situation was added with this bug known.',
+    },
   },
   {
     name: 'nats-6888',
@@ -226,7 +244,7 @@ export const entries: readonly Entry[] = [
     onFixed: 'valid in 1 of 1 runs.',
     simulated: {
       command: 'explore zookeeper --runtime sim --seed 1 --for 5m',
-      result: `\`explore\` finds it with the seeds 1 to 3, within two minutes with one worker, and names the rename of
+      result: `\`explore\` finds it with the seeds 1 to 3, within three minutes with one worker, and names the rename of
         \`currentEpoch\` as the cause. The search's situations were tuned with this bug known.`,
     },
   },

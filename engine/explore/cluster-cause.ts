@@ -4,8 +4,9 @@ import { findCrashWindow } from '../../explore/causes/crash-window-search.ts';
 import type { Repeat, SteppedRun } from '../../explore/causes/experiments.ts';
 import { compareLogs } from '../../explore/causes/passing-neighbours.ts';
 import { entriesOf } from '../../explore/search/site-schedules.ts';
-import { isSameViolation, violationOf } from '../../explore/search/violation.ts';
+import { isSameViolation, type Violation, violationOf } from '../../explore/search/violation.ts';
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
+import type { Results } from '../../harness/results/results.ts';
 import { unrecorded } from '../../harness/run/memory-journal.ts';
 import { faultOpsOf } from '../../harness/spec/fault.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
@@ -16,6 +17,15 @@ const steppedRunOf = ({ history }: TestedRun, steps: readonly ProgramStep[]): St
   steps,
   faults: faultOpsOf(history).map(({ time, value }) => ({ at: time, fault: value })),
 });
+
+/**
+ * A shrunk run is often too short for some of its checks, which makes its neighbours unknown. They pass if nothing is violated, and
+ * the check that the original has failed was made in full.
+ */
+function passes({ valid, checkers, skippedChecks = [] }: Results, { checker }: Violation, original: Results): boolean {
+  const skipsMore = skippedChecks.length > (original.skippedChecks?.length ?? 0);
+  return valid !== false && checkers[checker]?.valid === true && checkers.run === undefined && !skipsMore;
+}
 
 /** Adds the window of its crash and a comparison of logs to a failed run. Aborting ends the experiments. */
 export async function withClusterCause(
@@ -41,7 +51,7 @@ export async function withClusterCause(
     const run = await performUnwatched(changed, registry, journal, signal).catch(() => undefined);
     if (run === undefined || signal?.aborted) return undefined;
     const stepped = steppedRunOf(run, steps);
-    const hasPassed = run.results.valid === true;
+    const hasPassed = passes(run.results, violation, results);
     if (hasPassed) passing.push(stepped);
     return { ...stepped, hasPassed, hasFailed: isSameViolation(violation, violationOf(run.results)) };
   };

@@ -18,9 +18,9 @@ test('a line is unusual only if no passing run has one of its kind', () => {
   expect(textsOf(unusualLogsOf(failing, logs('elected in term 9'), 6))).toEqual(['truncated the log to 17']);
 });
 
-test('warnings are kept if there are too many lines, and the order stays', () => {
-  const failing = logs('opened the store', 'joined the group', 'WARN digests differ');
-  expect(textsOf(unusualLogsOf(failing, [], 2))).toEqual(['opened the store', 'WARN digests differ']);
+test('warnings and later lines are kept if there are too many lines, and the order stays', () => {
+  const failing = logs('[WRN] digests differ', 'opened the store', 'joined the group');
+  expect(textsOf(unusualLogsOf(failing, [], 2))).toEqual(['[WRN] digests differ', 'joined the group']);
 });
 
 test('routine lines are not among the rare ones', () => {

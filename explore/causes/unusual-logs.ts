@@ -9,7 +9,7 @@ const routineLinesMin = 8;
 /** The length to which an explanation shortens a log line or a file operation. */
 export const textLengthMax = 150;
 
-const warning = /\b(?:warn(?:ing)?|error|fatal|panic)\b| [WEC] \| /i;
+const warning = /\b(?:warn(?:ing)?|wrn|err(?:or)?|fatal|ftl|panic)\b| [WEC] \| /i;
 
 /** The fields in which structured loggers put the message. */
 const jsonMessage = /"(?:msg|message)":"((?:[^"\\]|\\.)*)"/;
@@ -36,7 +36,8 @@ export function rareLogsOf(steps: readonly ProgramStep[]): readonly ProgramStep[
 }
 
 /**
- * Returns the first line of each kind that no passing run has, in their order. Warnings are preferred if there are too many.
+ * Returns the first line of each kind that no passing run has, in their order. If there are too many, it prefers warnings, and
+ * then later lines, because a restart begins with a banner.
  *
  * @param failing The steps that follow the fault.
  */
@@ -48,6 +49,11 @@ export function unusualLogsOf(
   const known = new Set(logsIn(passing).map(kindOf));
   const unusual = logsIn(failing).filter((step) => !known.has(kindOf(step)) && known.add(kindOf(step)));
   const isWarning = ({ text }: ProgramStep): number => Number(warning.test(text));
-  const chosen = new Set(unusual.toSorted((a, b) => isWarning(b) - isWarning(a)).slice(0, countMax));
+  const chosen = new Set(
+    unusual
+      .toReversed()
+      .sort((a, b) => isWarning(b) - isWarning(a))
+      .slice(0, countMax),
+  );
   return unusual.filter((step) => chosen.has(step));
 }

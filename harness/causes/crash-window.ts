@@ -4,7 +4,7 @@ export interface MovedCrash {
   readonly distance: number;
   /** The operation that the crash then follows. */
   readonly operation: string;
-  /** Whether that run was valid. Otherwise it had the same violation. */
+  /** Whether that run passed the violated check, and violated no other. Otherwise it had the same violation. */
   readonly passes: boolean;
 }
 
