@@ -23,6 +23,11 @@ test('warnings and later lines are kept if there are too many lines, and the ord
   expect(textsOf(unusualLogsOf(failing, [], 2))).toEqual(['[WRN] digests differ', 'joined the group']);
 });
 
+test('the frames of a stack trace are left out', () => {
+  const failing = logs('java.io.IOException: log is torn', '\tat org.example.Log.read(Log.java:105)');
+  expect(textsOf(unusualLogsOf(failing, [], 6))).toEqual(['java.io.IOException: log is torn']);
+});
+
 test('routine lines are not among the rare ones', () => {
   const polls = Array.from({ length: 20 }, (_, port) => `status request from port ${port}`);
   expect(textsOf(rareLogsOf(logs('installing a snapshot', ...polls)))).toEqual(['installing a snapshot']);

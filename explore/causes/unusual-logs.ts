@@ -11,6 +11,8 @@ export const textLengthMax = 150;
 
 const warning = /\b(?:warn(?:ing)?|wrn|err(?:or)?|fatal|ftl|panic)\b| [WEC] \| /i;
 
+const stackFrame = /^\s*at \S+ ?\(.*\)\s*$/;
+
 /** The fields in which structured loggers put the message. */
 const jsonMessage = /"(?:msg|message)":"((?:[^"\\]|\\.)*)"/;
 
@@ -26,7 +28,8 @@ export const logTextOf = ({ text }: ProgramStep): string => shortened(messageOf(
 const kindOf = ({ text }: ProgramStep): string =>
   phraseOf(messageOf(text)) ?? messageOf(text).replace(/\S*\d\S*/g, '*');
 
-const logsIn = (steps: readonly ProgramStep[]): readonly ProgramStep[] => steps.filter(({ kind }) => kind === 'log');
+const logsIn = (steps: readonly ProgramStep[]): readonly ProgramStep[] =>
+  steps.filter(({ kind, text }) => kind === 'log' && !stackFrame.test(text));
 
 /** Returns the log lines of a node without those that it writes routinely, such as one for each status request. */
 export function rareLogsOf(steps: readonly ProgramStep[]): readonly ProgramStep[] {
