@@ -23,12 +23,12 @@ export async function withOptimizer<Result>(flags: Flags, work: () => Promise<Re
 
 /** The values of `interrupt-budget` during a simulation. A function keeps its budget until it has used that up. */
 const simulationBudgets = {
+  /** Most of the simulator's functions run too rarely in a short simulation to repay their optimization. */
+  simulator: 200_000,
   /** Each step of a native program displaces the simulator from the processor's caches, which slows unoptimized code the most. */
-  simulator: 12_000,
-  /** The code of Node.js programs is evaluated again in each run, and most of it runs too rarely to repay its optimization. */
+  busySimulator: 12_000,
+  /** The code of Node.js programs is evaluated again in each run. */
   programs: 2_000_000,
-  /** The same, in a simulation that is one of hundreds. */
-  repeatedPrograms: 200_000,
 };
 
 /** Tunes the optimizer for the code that dominates a simulation, until `optimizeAsUsual`. */

@@ -93,7 +93,7 @@ export async function simulateSession(
     supervision.afterBatch?.();
   };
   const main = async (world: World): Promise<Execution> => {
-    world.isOneOfMany = session.test.spec.trial !== undefined;
+    if (session.test.spec.trial !== undefined) world.optimization.keep();
     kernels = world.stateOf(kernelsOf);
     kernels.yieldPoints = specOptions(session.test.spec).yieldAt;
     world.stateOf(transcriptOf).isKept = session.test.spec.trial?.experiment === undefined;

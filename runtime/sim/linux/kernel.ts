@@ -234,6 +234,7 @@ export class Kernel implements Channel {
     const { world, clock } = this.machine;
     const nextEventAt = this.#kernels.takesShortSteps ? 0 : world.nextEventAt;
     const horizon = initialUptimeNs + clock.monotonicNs(Math.max(this.#owner.now, nextEventAt));
+    world.optimization.noteNativeStep();
     this.#isInStep = true;
     let frame = this.request('run', [this.monotonicNs, horizon, wallOffsetUs(this.#owner) - initialUptimeNs / 1000]);
     for (; frame.type === 'call'; frame = this.#exchange()) {

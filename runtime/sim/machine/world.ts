@@ -7,6 +7,7 @@ import { setImmediate } from 'node:timers';
 import { type Random, randomStream, reseedStream } from '../../../harness/support/random.ts';
 import { EventQueue } from '../timed/queue.ts';
 import { Incarnation, Machine } from './incarnation.ts';
+import { Optimization } from './optimization.ts';
 import { running } from './running.ts';
 
 /** The number of events between two turns of the real loop, in which the rest of the thread can run. */
@@ -40,8 +41,7 @@ export class World {
   clockShiftMs = 0;
   /** Whether a name outside the cluster simply does not exist. Otherwise a Node.js program that looks it up ends the run. */
   allowsUnknownNames = false;
-  /** Whether the thread will make hundreds of similar simulations. */
-  isOneOfMany = false;
+  readonly optimization = new Optimization();
   readonly incarnations = new Set<Incarnation>();
   /** The incarnations that have ended but still hold resources. */
   readonly ended: Incarnation[] = [];

@@ -2,7 +2,6 @@
 
 import { constants } from 'node:os';
 import { inspect } from 'node:util';
-import { optimizeFor } from '../../../../harness/support/optimizer.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import { Incarnation, type Machine } from '../../machine/incarnation.ts';
 import { withoutSimulatorFrames } from '../../machine/stack-traces.ts';
@@ -54,7 +53,7 @@ export class Program extends Incarnation {
 
   constructor(machine: Machine, launch: Launch) {
     super(machine);
-    optimizeFor(machine.world.isOneOfMany ? 'repeatedPrograms' : 'programs');
+    machine.world.optimization.noteNodeProgram();
     this.launch = launch;
     this.cwd = launch.cwd;
     this.onError = (error, promise) => this.#handleError(error, promise);
