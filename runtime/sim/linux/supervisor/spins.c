@@ -17,6 +17,8 @@ enum {
   /* The CPU time without a stop after which a thread is probed. It doubles after each probe. */
   FIRST_PROBE = 24 * MILLISECOND,
   FIRST_PROBE_AFTER_SPIN = MILLISECOND,
+  /* Until some thread has spun, further probes before this time are skipped. They would double the time of a password hash. */
+  SECOND_PROBE_MIN = 750 * MILLISECOND,
   /* A thread that often computes for long, as a compiler does, waits twice as long for each of these. */
   VAIN_PROBES_MAX = 4,
   /* The number of instructions that a probe follows. It doubles too. */
@@ -238,8 +240,10 @@ int run_to_next_stop(struct thread *thread) {
       status = interrupt(thread, length_max);
       if (status == SPINNING) thread->vain_probes = 0;
       else if (thread->vain_probes < VAIN_PROBES_MAX) thread->vain_probes++;
-      probe_after *= 2;
-      if (length_max < LOOP_LENGTH_MAX) length_max *= 2;
+      do {
+        probe_after *= 2;
+        if (length_max < LOOP_LENGTH_MAX) length_max *= 2;
+      } while (!has_seen_spin && probe_after < SECOND_PROBE_MIN);
     }
     status = count_pass(thread, status, &passes);
     if (status == YIELDED && thread->consecutive_spins >= YIELDS_MAX) report_hang(thread, false, LOOP_AT_YIELD_POINT);
