@@ -13,7 +13,7 @@ export interface DatabaseDescriptor<Definition extends { readonly kind: string }
   readonly sharesConnections: boolean;
   /** Set if no isolation level or storage engine lets a read see the writes of an open transaction. */
   readonly hidesUncommittedWrites?: true;
-  /** Set if the server never opens most of the files in its data folder. */
+  /** Set if the server never writes most of the files in its data folder, and tolerates `supervisor/deferred-copies.c`. */
   readonly hasUnusedFiles?: true;
   /** The variable in which a test command gets its URL. */
   readonly urlVariable: string;

@@ -21,6 +21,8 @@ export const commands = [
   'mountProject',
   /** The payload has the path of a mount. The supervisor replies. */
   'makeReadOnly',
+  /** The payload has the path of one overlay, whose files are to be copied only at their first write. The supervisor replies. */
+  'deferCopies',
 
   /** Makes users, owners, and inode numbers virtual. The next five commands need that. */
   'becomeContainer',

@@ -1,6 +1,6 @@
 /**
  * Unpacks a prepared volume once for all runs of a command. A machine sees it through an overlay, so that a checkpoint holds only the
- * files that have been opened for writing. PostgreSQL never opens most of its thousand.
+ * files that have been written. PostgreSQL writes to very few of its thousand.
  */
 
 import { createHash, randomUUID } from 'node:crypto';

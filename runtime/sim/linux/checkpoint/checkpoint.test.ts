@@ -27,13 +27,15 @@ const withStates = (...names) => [python, '-Sc', script, ...names];
 /** Runs a command that changes its seed after five seconds. Without a folder, it is never saved or restored. */
 async function branch(
   command,
-  { imageFolder, project, seed = 2, names = ['test'], refusals = new Map(), pauseNs } = {},
+  { imageFolder, project, volume, seed = 2, names = ['test'], refusals = new Map(), pauseNs } = {},
 ) {
   const chain = imageFolder && names.map((name) => new Checkpoint(imageFolder, name));
   const sharedBoot = chain && new SharedBoot(await routeAlong(chain, Math.max(0, chain.length - 2)), refusals);
   const { result, transcript } = await onMachines(1, async (addMachine, world) => {
     Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot });
-    const { ended } = addMachine('n1', { project }).start(...command);
+    const node = addMachine('n1', { project, hasDiskFaults: volume === undefined });
+    if (volume !== undefined) node.disk.unpack('/data', [], volume);
+    const { ended } = node.start(...command);
     await new Promise((resolve) => world.harness.after(5e9, resolve));
     for (const _ of names.slice(1)) {
       runAs(undefined, () => passCheckpoint(world));
@@ -81,6 +83,26 @@ describe.skipIf(!hasPython)('a checkpoint', () => {
     await withImageFolder(async (imageFolder) => {
       expect(await branch(command, { imageFolder })).toEqual(uninterrupted);
       expect(await branch(command, { imageFolder, names: ['test', 'second'] })).toEqual(uninterrupted);
+    });
+  });
+
+  test('keeps the files of a shared volume writable, whether or not they have been copied', async () => {
+    const volume = folderWith({ early: '....', late: '....' });
+    const program = `import json, os, time
+files = [os.open(name, os.O_RDWR) for name in ['early', 'early', 'late', 'late']]
+os.pwrite(files[0], b'a', 0)
+child = os.fork()
+time.sleep(10)
+if child == 0:
+  for fd in files[1:3]: os.pwrite(fd, b'b', 1)
+else:
+  os.wait()
+  print(json.dumps([os.pread(fd, 9, 0).decode() for fd in files]))`;
+    await withImageFolder(async (imageFolder) => {
+      for (const names of [['test'], ['test', 'second']]) {
+        const { observed } = await branch([python, '-Sc', program], { imageFolder, volume, names });
+        expect(observed).toEqual(['ab..', 'ab..', '.b..', '.b..']);
+      }
     });
   });
 

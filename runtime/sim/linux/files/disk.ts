@@ -113,13 +113,15 @@ export class NativeDisk extends SimulatedDisk {
   /**
    * Fills a volume before the first start.
    *
-   * @param realFolder Has the same entries, which then need not be copied.
+   * @param realFolder Has the same entries, of which only those that are written are then copied. See `RootFolder.deferCopies`.
    */
   unpack(volume: string, entries: readonly TreeEntry[], realFolder?: string): void {
     const { root } = this.kernel;
     runAs(undefined, () => {
-      const isShown = realFolder !== undefined && root.addOverlay(realFolder, root.resolve(volume));
-      if (isShown) return;
+      if (realFolder !== undefined && root.addOverlay(realFolder, root.resolve(volume))) {
+        root.deferCopies(root.resolve(volume));
+        return;
+      }
       const place = this.#placeOf(volume);
       // The volume of a container starts with the files of its image.
       for (const name of readdirSync(place)) removeEntry(place, name);

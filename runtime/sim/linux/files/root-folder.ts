@@ -101,6 +101,11 @@ export abstract class RootFolder {
     return true;
   }
 
+  /** Makes the overlay at a resolved path copy a file only at its first write. See the limits in ../supervisor/deferred-copies.c. */
+  deferCopies(path: string): void {
+    this.request('deferCopies', [path]);
+  }
+
   /** Returns the path of a new file in the machine. */
   writeScratch(content: string | Uint8Array, mode = 0o644, name = String(++this.#sources)): string {
     rmSync(`${this.path}/.ftest/${name}`, { force: true });

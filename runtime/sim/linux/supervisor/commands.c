@@ -72,6 +72,7 @@ static long apply_mount_command(const struct mount_command *command) {
   if (command->type == MOUNT_PROJECT) return mount_project(paths);
   if (command->type == ENTER_IMAGE) enter_image(paths);
   else if (command->type == MAKE_READ_ONLY) make_read_only(paths);
+  else if (command->type == DEFER_COPIES) defer_copies_below(paths);
   else mount_all(paths, command->length);
   return 0;
 }
@@ -102,6 +103,7 @@ _Noreturn void serve_commands(void) {
       case MOUNT:
       case MOUNT_PROJECT:
       case MAKE_READ_ONLY:
+      case DEFER_COPIES:
       case ENTER_IMAGE:
         reply(add_mounts(&frame, payload), NULL, 0);
         break;

@@ -114,6 +114,7 @@ void handle_open(struct thread *thread) {
   if (file.exists && is_named_pipe(&file.status)) {
     return open_named_pipe(thread, call->file, file.place, &file.status, flags);
   }
+  if (file.exists && open_without_copy(thread, &file.status, flags)) return;
   bool is_in_memory = file.exists && is_private_file(&file.status) && !has_real_origin(&file.status);
   if (!may_change || (is_in_memory && (flags & (O_CREAT | O_TRUNC | O_TMPFILE)) == 0)) return proceed(thread);
   if (perform(thread, &file, forwards_file_changes && flags & (O_CREAT | O_TRUNC))) touch_opened(thread, &file, flags);

@@ -104,6 +104,7 @@ static void dispatch_call(struct thread *thread) {
   }
   if (is_container && !thread->is_retry && answer_for_container(thread)) return;
   if (!thread->is_retry && answer_for_proc(thread)) return;
+  copy_before_write(thread);
   int yields = thread->consecutive_yields;
   // Before a call such as bind, the simulator must know of every socket that was closed.
   if (handle == NULL && !thread->is_retry) serve_streams();

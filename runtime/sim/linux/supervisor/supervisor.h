@@ -141,7 +141,7 @@ struct thread {
 
 /* The values of these four enumerations are the indexes in ../frames.ts, which describes each frame. */
 enum command {
-  BEGIN, CONFIGURE, YIELD_AT, REPORT_PATHS, MOUNT, MOUNT_PROJECT, MAKE_READ_ONLY,
+  BEGIN, CONFIGURE, YIELD_AT, REPORT_PATHS, MOUNT, MOUNT_PROJECT, MAKE_READ_ONLY, DEFER_COPIES,
   BECOME_CONTAINER, ENTER_IMAGE, SET_USER, SET_OWNERS, DESCRIBE_FILE, SHARE_PATHS,
   FOLLOW, INHERIT_TIMES, START, KILL, SIGNAL, PAUSE, SEND, SHUT_DOWN, CLOSE,
   THROTTLE, SET_STREAM_STATE, RUN, SAVE, RESTORE, END,
@@ -268,6 +268,11 @@ void add_spin_time(int64_t duration);
 bool is_cpu_clock(clockid_t clock);
 clockid_t shareable_clock(const struct thread *thread, clockid_t clock);
 int64_t read_cpu_clock(const struct thread *thread, clockid_t clock);
+
+/* deferred-copies.c */
+void defer_copies_below(const char *path);
+bool open_without_copy(struct thread *thread, const struct stat *file, int flags);
+void copy_before_write(struct thread *thread);
 
 /* descriptors.c */
 /* The descriptor in the first argument of a call. */
