@@ -27,7 +27,7 @@ async function failuresOf(
   );
   for (const run of serialOrders) {
     if (failures.length === 0) break;
-    const serialResults = await run(probes);
+    const serialResults = await run(probes.slice(0, probes.indexOf(failures.at(-1)!.probe) + 1));
     failures = failures.flatMap((failure) => {
       const serial = serialResults[probes.indexOf(failure.probe)];
       const isWorse =

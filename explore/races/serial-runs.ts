@@ -15,7 +15,7 @@ import { displayList } from '../../history/display.ts';
 import { noteBlindSpots } from './blind-spots.ts';
 import type { Course } from './equivalent-orders.ts';
 import { rulesFor } from './jobs/bookkeeping.ts';
-import { mayUseNewId } from './new-ids.ts';
+import { mayUseNewId, namesNewRow } from './new-ids.ts';
 import type { Pair } from './pairs.ts';
 import { recordedAnswersFor } from './recorded-answers.ts';
 import {
@@ -196,6 +196,9 @@ export class SerialRuns {
     for (const setUp of setUps) {
       deviation = await this.#tryApproach({ setUp, second: replay });
       if (deviation === undefined) return;
+      // With moved sequences, no other approach could give that row its recorded id.
+      const hasOtherIds = form === 'pair' && first.job === undefined && this.#approach.sequenceMove === 'far';
+      if (hasOtherIds && namesNewRow(first, second, this.#test)) throw new Untestable('dependent-requests');
     }
     if (first.job !== undefined) throw new Untestable('job-apart');
     if (form === 'pair') {
