@@ -7,7 +7,8 @@ import { canSimulate, folderWith } from '../../targets/real/databases/testing/ta
 const fixture = (name) => fileURLToPath(new URL(`testing/restarts/${name}`, import.meta.url));
 
 const workload = defineScenario('steps', async ({ url }) => {
-  for (const path of ['/teams', '/imports', '/orders', '/visits']) await fetch(url('app', path), { method: 'POST' });
+  for (const path of ['/teams', '/imports', '/orders', '/visits', '/notes'])
+    await fetch(url('app', path), { method: 'POST' });
 });
 
 test.skipIf(!canSimulate)(
@@ -46,6 +47,12 @@ test.skipIf(!canSimulate)(
       )[0].copies;
     expect([copiesIn('POST /teams', 'main'), copiesIn('POST /teams', 'confirming')]).toEqual([2, 1]);
     expect(copiesIn('POST /orders', 'main')).toBe(1);
+    // The spare shows a difference that a restart does not, so the crash is repeated without it.
+    const ofNotes = perform.mock.calls.filter(
+      ([{ name, script }]) => name === 'POST /notes' && script.type === 'crash',
+    );
+    expect(ofNotes.map(([{ copies }, boot]) => `${boot} ${copies}`)).toEqual(['main 2', 'confirming 1', 'main 1']);
+    expect(pairs.find(({ form, requests }) => form === 'crash' && requests[0] === 'POST /notes').status).toBe('passed');
     // The second request waits for the same lock whether the first is held at its UPDATE or at its COMMIT.
     expect(pairs.find(({ requests }) => requests[0] === 'POST /visits')).toMatchObject({ status: 'passed', orders: 1 });
   },

@@ -1,6 +1,7 @@
 // The first three routes have two commits each, and a crash between them does harm for different reasons.
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { hostname } from 'node:os';
 import pg from 'pg';
 
 // A large file makes the start count as costly.
@@ -28,6 +29,11 @@ const routes = {
     if (hadOrder) return;
     await add('orders');
     await add('receipts');
+  },
+  // This is correct, but only the first copy does the second step.
+  async '/notes'() {
+    await add('notes');
+    if (hostname() === 'app1') await add('drafts');
   },
   async '/visits'() {
     const client = await pool.connect();
