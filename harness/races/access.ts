@@ -9,7 +9,8 @@ import { redisFootprintOf, redisSiteOf } from '../statements/redis-footprint.ts'
 import { scanResources } from '../statements/scanned-footprint.ts';
 import { SqlFootprints } from '../statements/sql-footprint.ts';
 import { controlsOf, type TransactionEnd } from '../statements/transaction-control.ts';
-import type { DatabaseProtocol } from '../systems/database-protocol.ts';
+import { cachedByText } from '../support/text-cache.ts';
+import type { DatabaseProtocol, SqlProtocol } from '../systems/database-protocol.ts';
 
 export { resourcesOf } from '../statements/footprint.ts';
 
@@ -43,17 +44,21 @@ interface OpenTransaction {
 const hasEnded = ({ isReported }: OpenTransaction, state: TransactionState | undefined): boolean =>
   state === 'idle' || (state === 'implicit' && isReported === true);
 
+const writeScannerFor = (protocol: SqlProtocol) =>
+  cachedByText((sql) => scanResources(sql, protocol).writes.length > 0);
+
+const writeScanners = new Map<SqlProtocol, (sql: string) => boolean>();
+
 /** Follows the transactions on all connections of a run. The state that a server reports overrides the predicted one. */
 export class AccessReader {
   readonly #open = new Map<string, OpenTransaction>();
   readonly #databases = new Map<string, SqlFootprints>();
-  readonly #namingSites = new Map<string, boolean>();
   #transactions = 0;
 
   /** @param receiver The name of the database or service. */
   read(receiver: string, connection: string, request: Request): Access {
     const { text, decoded } = request;
-    const site = decoded && 'command' in decoded ? redisSiteOf(text) : siteNamesOf({ text })[0];
+    const [site, withoutData = ''] = decoded && 'command' in decoded ? [redisSiteOf(text)] : siteNamesOf({ text });
     const footprint = this.#footprintOf(receiver, decoded);
     const { verb, reads, writes } = footprint;
     const state = decoded && 'sql' in decoded ? decoded.state : undefined;
@@ -75,7 +80,7 @@ export class AccessReader {
 
     open.isReported ||= isReported;
     for (const resource of writes) open.writes.add(resource);
-    if (this.#namesCommit(request, site, footprint)) open.lastWrite = site;
+    if (this.#namesCommit(request, withoutData, footprint)) open.lastWrite = site;
     const access = { ...footprint, site, transaction: open.number, commits: false };
     if (end?.action !== 'commit') return end === undefined ? access : { ...access, ends: 'rollback' };
     const { word } = controls.at(-1)!;
@@ -112,10 +117,9 @@ export class AccessReader {
   }
 
   /** Finding files store the sites of commits, so these must not depend on the parser. */
-  #namesCommit({ text, decoded }: Request, site: string, { writes }: Footprint): boolean {
+  #namesCommit({ decoded }: Request, withoutData: string, { writes }: Footprint): boolean {
     if (decoded === undefined || !('sql' in decoded)) return writes.length > 0;
-    const scan = (): Resources => scanResources(siteNamesOf({ text })[1]!, decoded.protocol);
-    return getOrInsert(this.#namingSites, site, () => scan().writes.length > 0);
+    return getOrInsert(writeScanners, decoded.protocol, () => writeScannerFor(decoded.protocol))(withoutData);
   }
 }
 

@@ -4,6 +4,7 @@ import { type HttpMessage, headerOf, textOf } from '../races/http-messages.ts';
 import { contentOf, isString } from '../sql/sql-tokens.ts';
 import type { DecodedRequest, ExactValue, HttpCall, RedisRequest, SqlRequest } from '../statements/decoded-request.ts';
 import { orUndefined } from '../support/or-undefined.ts';
+import { cachedByText } from '../support/text-cache.ts';
 import { comparedValuesOf } from './compared-values.ts';
 import { normalizedName, secrecyOf } from './credential-names.ts';
 import { insertedTokensOf } from './inserted-values.ts';
@@ -33,6 +34,8 @@ function looksGenerated(value: string): boolean {
   if (!/^[\w+/=.:|$%~-]{12,}$/.test(value) || /^\d{4}-\d\d-\d\d|:\/\//.test(value)) return false;
   return value.split(/[\W_]+|(?<=[a-z])(?=[A-Z])/).some((part) => part.length > 18 || !word.test(part));
 }
+
+const distinctWordsOf = cachedByText((sql) => [...new Set(sql.match(/\w+/g))]);
 
 const jsonIn = (text: string): unknown => (/^\s*[[{]/.test(text) ? orUndefined(() => JSON.parse(text)) : undefined);
 
@@ -191,7 +194,7 @@ export class CredentialFinder {
     const [, table = ''] = /\b(?:from|into|update)\s+([^\s(]+)/i.exec(sql) ?? [];
     const isInCredentialTable = credentialTable.test(table) && !/\bjoin\b/i.test(sql);
     const matters = (name: string): boolean => secrecyOf(name) !== 'none' || isInCredentialTable;
-    if (!sql.match(/\w+/g)?.some(matters)) return;
+    if (!distinctWordsOf(sql).some(matters)) return;
     const inserted = [...insertedTokensOf(sql, matters)].map(({ text, column = '' }) => ({ text, columns: [column] }));
     for (const { text, columns } of [...inserted, ...comparedValuesOf(sql)]) {
       const value: ExactValue | undefined = /^\$\d/.test(text)

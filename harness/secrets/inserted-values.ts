@@ -6,6 +6,7 @@
  */
 
 import { isComment, isQuotedName, type SqlToken, tokensOf } from '../sql/sql-tokens.ts';
+import { cachedByText } from '../support/text-cache.ts';
 import type { NameRule } from './credential-names.ts';
 
 /** Whether each column holds credentials. Undefined if that is unknown. */
@@ -171,9 +172,12 @@ function* readInsert(cursor: Cursor, isSecret: NameRule): Generator<InsertedToke
 /** The start of a table's definition, or of an INSERT with its column list if that is simple. */
 const statementStart = /\btable\b|\b(?:insert|replace)\b(?:\s+into\s+[\w"`.]+\s*\(([\w\s"`,]+)\))?/gi;
 
+/** Returns the names in the column list of each such start, or undefined for one without a simple list. */
+const columnListsOf = cachedByText((sql) => [...sql.matchAll(statementStart)].map(([, list]) => list?.split(/\W+/)));
+
 /** Most statements name only harmless columns, and splitting a large one into tokens is slow. */
 const needsParsing = (sql: string, isSecret: NameRule): boolean =>
-  [...sql.matchAll(statementStart)].some(([, columns]) => columns?.split(/\W+/).some(isSecret) ?? true);
+  columnListsOf(sql).some((columns) => columns?.some(isSecret) ?? true);
 
 /** Also registers the tables that the statements define. */
 export function* insertedTokensOf(sql: string, isSecret: NameRule): Generator<InsertedToken> {

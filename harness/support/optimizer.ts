@@ -6,38 +6,49 @@ const defaults = {
   /** A function is optimized after a few times this many bytes of its bytecode have run. */
   'interrupt-budget': 67_584,
   'max-inlined-bytecode-size-cumulative': 920,
+  /** The growth of the old generation between two collections. With 0, V8 chooses it. */
+  'heap-growing-percent': 0,
 };
 
 type Flags = Partial<typeof defaults>;
+
+const namesOf = (flags: Flags) => Object.keys(flags) as (keyof Flags)[];
 
 /**
  * Runs `work` with other flags. In short work hundreds of functions become warm, and optimizing them fully takes
  * longer than the work itself.
  */
 export async function withOptimizer<Result>(flags: Flags, work: () => Promise<Result>): Promise<Result> {
-  const names = Object.keys(flags) as (keyof Flags)[];
+  const names = namesOf(flags);
   setFlags(names, flags);
   // V8 rejects a code cache that was written under other flags.
   return work().finally(() => setFlags(names, defaults));
 }
 
-/** The values of `interrupt-budget` during a simulation. A function keeps its budget until it has used that up. */
-const simulationBudgets = {
+/** The flags during a simulation. A function keeps its `interrupt-budget` until it has used that up. */
+const simulationFlags = {
   /** Most of the simulator's functions run too rarely in a short simulation to repay their optimization. */
-  simulator: 200_000,
+  simulator: { 'interrupt-budget': 200_000 },
   /** Each step of a native program displaces the simulator from the processor's caches, which slows unoptimized code the most. */
-  busySimulator: 12_000,
+  busySimulator: { 'interrupt-budget': 12_000 },
   /** The code of Node.js programs is evaluated again in each run. */
-  programs: 2_000_000,
-};
+  programs: { 'interrupt-budget': 2_000_000 },
+  /** Hundreds of short runs make a thousand functions warm but none hot, and each leaves garbage in a small old generation. */
+  trials: { 'interrupt-budget': 50_000, 'max-inlined-bytecode-size-cumulative': 0, 'heap-growing-percent': 300 },
+} satisfies Record<string, Flags>;
 
-/** Tunes the optimizer for the code that dominates a simulation, until `optimizeAsUsual`. */
-export function optimizeFor(code: keyof typeof simulationBudgets): void {
-  setFlags(['interrupt-budget'], { 'interrupt-budget': simulationBudgets[code] });
+/** The flags that `optimizeFor` has changed. */
+let changed: Flags = {};
+
+/** Tunes V8 for the code that dominates a simulation, until any thread calls `optimizeAsUsual`. */
+export function optimizeFor(code: keyof typeof simulationFlags): void {
+  changed = { ...changed, ...simulationFlags[code] };
+  setFlags(namesOf(changed), changed);
 }
 
 export function optimizeAsUsual(): void {
-  setFlags(['interrupt-budget'], defaults);
+  setFlags(namesOf(changed), defaults);
+  changed = {};
 }
 
 function setFlags(names: readonly (keyof Flags)[], values: Flags): void {

@@ -81,7 +81,8 @@ export class Conversation {
       respond: (text, result, readRows) => {
         const lastAnswered = unanswered.shift();
         this.lastAnswered = lastAnswered;
-        if (lastAnswered && keepsRows) lastAnswered.rows = readRows?.();
+        // A request that is not recorded has an empty step.
+        if (lastAnswered?.kind && keepsRows) lastAnswered.rows = readRows?.();
         this.#directions.fromServer.latest = lastAnswered && { step: lastAnswered, atNs: this.#nowNs };
         if (lastAnswered)
           this.#dispatch(Object.assign(lastAnswered, { result, response: { text, sentNs: this.#nowNs } }));

@@ -8,6 +8,7 @@ import type {
   StatementResult,
   TransactionState,
 } from '../../harness/statements/decoded-request.ts';
+import { cachedByText } from '../../harness/support/text-cache.ts';
 import { type Consume, type Decoder, type Exchanges, exactValueOf, valueText } from './decoder.ts';
 import { matchedSql } from './matched-text.ts';
 import { binaryText, exactBinaryOf, integerOf, integerTypes } from './postgres-values.ts';
@@ -118,13 +119,14 @@ function valuesAt(body: Buffer, offset: number): readonly [values: readonly (Buf
   return [values, at];
 }
 
-/** Reads a description of rows. Each name is followed by 18 bytes, which include the type and the format. */
-const columnsOf = (body: Buffer): Field[] =>
-  [...body.toString('latin1', 2).matchAll(/([^\0]*)\0.{6}(.{4}).{7}(.)/gs)].map(([, name, type, format]) => ({
+/** Reads a description of rows, as Latin-1 and without its count. Each name is followed by 18 bytes, which include the type and the format. */
+const columnsOf = cachedByText((description): Field[] =>
+  [...description.matchAll(/([^\0]*)\0.{6}(.{4}).{7}(.)/gs)].map(([, name, type, format]) => ({
     type: Buffer.from(type!, 'latin1').readInt32BE(),
     name: Buffer.from(name!, 'latin1').toString(),
     isBinary: format !== '\0',
-  }));
+  })),
+);
 
 const parametersOf = (body: Buffer): Field[] =>
   Array.from({ length: body.readUInt16BE() }, (_, i) => ({ type: body.readInt32BE(2 + 4 * i) }));
@@ -231,7 +233,7 @@ class PostgresSession {
       }
       case backend.rowDescription:
       case backend.noData:
-        this.#columns.set(sql, columnsOf(body));
+        this.#columns.set(sql, columnsOf(body.toString('latin1', 2)));
         if (described !== undefined) this.#describes.shift();
         break;
       case backend.parameterDescription:

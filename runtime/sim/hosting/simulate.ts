@@ -93,7 +93,7 @@ export async function simulateSession(
     supervision.afterBatch?.();
   };
   const main = async (world: World): Promise<Execution> => {
-    if (session.test.spec.trial !== undefined) world.optimization.keep();
+    if (session.test.spec.trial !== undefined) runAs(undefined, () => world.optimization.noteTrial());
     kernels = world.stateOf(kernelsOf);
     kernels.yieldPoints = specOptions(session.test.spec).yieldAt;
     world.stateOf(transcriptOf).isKept = session.test.spec.trial?.experiment === undefined;

@@ -8,17 +8,18 @@ const busyStepsMin = 4000;
 let nativeSteps = 0;
 
 export class Optimization {
-  #isKept = false;
+  #isTrial = false;
   #isDecided = false;
 
-  /** Keeps the initial setting, which suits the hundreds of short runs of a race search. */
-  keep(): void {
-    this.#isKept = true;
+  /** A trial of `races` has one setting, whichever programs it runs. Must be called outside the simulation. */
+  noteTrial(): void {
+    optimizeFor('trials');
+    this.#isTrial = true;
     this.#isDecided = true;
   }
 
   noteNodeProgram(): void {
-    if (!this.#isKept) optimizeFor('programs');
+    if (!this.#isTrial) optimizeFor('programs');
     this.#isDecided = true;
   }
 

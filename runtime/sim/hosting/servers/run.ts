@@ -69,7 +69,12 @@ export async function runServers(session: Session, system: ContainerSystem, worl
   const listeners = intervener === undefined ? [sites] : [sites, intervener];
   const isTraced = journal.programSteps !== undefined || trial?.experiment?.isTraced === true;
   if (isTraced || journal.visited !== undefined || cluster.triggers.watchesSites)
-    traffic.recorder = new StepRecorder(world, { isTraced, isScenario: test.scenario !== undefined, listeners });
+    traffic.recorder = new StepRecorder(world, {
+      isTraced,
+      isScenario: test.scenario !== undefined,
+      isTrial: trial !== undefined,
+      listeners,
+    });
   world.onTimer = (program, delayMs) => {
     const { recorder } = traffic;
     if (journal.visited && recorder?.hasBegun && program !== world.harness)

@@ -3,6 +3,7 @@
  * fixed seed, so that a run is the same whether or not it finds them in the cache.
  */
 
+import { createHash } from 'node:crypto';
 import type { Announce } from '../../../../harness/run/interfaces.ts';
 import type { Ownership } from '../../../../harness/systems/container-settings.ts';
 import type { ContainerPlan, ScratchServer } from '../../../../harness/systems/container-system.ts';
@@ -57,7 +58,7 @@ const ageMs = 3_600_000;
 const snapshotsMax = 8;
 const snapshots = new Map<string, LoadedSnapshot>();
 
-/** The installations by their images. Reading one takes longer than a short run. */
+/** The digests of the installations, by their images. Reading one takes longer than a short run. */
 const installations = new Map<string, string>();
 
 /** Ends a run before any node starts. The caller prepares the snapshot, and runs the test again. */
@@ -122,7 +123,13 @@ export function restoreSnapshot(disk: NativeDisk, plan: ContainerPlan, imageFold
         true,
       );
     const image = JSON.stringify(plan.image);
-    if (!installations.has(image)) installations.set(image, `sim ${fingerprintOf(plan)}`);
+    if (!installations.has(image))
+      installations.set(
+        image,
+        createHash('sha1')
+          .update(`sim ${fingerprintOf(plan)}`)
+          .digest('hex'),
+      );
     // A plan need not list its programs, and the simulator decides the order of the command's work.
     const files = (plan.initialize ?? []).flatMap((word) => [word, findProgram(word) ?? word]).map(statOf);
     const stamps = files.map((stats) => stats?.isFile() && [stats.size, stats.mtimeMs]);

@@ -58,6 +58,13 @@ export class Origins {
   /** Undefined while origins are not followed. */
   #stopPromiseHook: (() => void) | undefined;
 
+  readonly #withoutLines: Incarnation | undefined;
+
+  /** @param withoutLines A program that runs none of the user's code, so that reading its stacks would only take time. */
+  constructor(withoutLines?: Incarnation) {
+    this.#withoutLines = withoutLines;
+  }
+
   setEnabled(isEnabled: boolean): void {
     runAs(undefined, () => {
       this.#hook[isEnabled ? 'enable' : 'disable']();
@@ -82,6 +89,7 @@ export class Origins {
   of(program: Incarnation): Origin {
     if (this.#stopPromiseHook === undefined || running.incarnation !== program) return {};
     const inherited = this.#origins.get(executionAsyncResource()) ?? this.#inputOf(program)?.origin ?? {};
+    if (program === this.#withoutLines) return { ...inherited, isInherited: true };
     const site = callSiteOf(program);
     if (site.own !== undefined && !site.isAwaiting) {
       const issue = `${program.machine.id} ${program.now} ${site.own}`;

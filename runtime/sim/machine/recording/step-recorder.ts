@@ -68,6 +68,8 @@ export interface RecorderOptions {
   readonly isTraced: boolean;
   /** Whether the clients' requests are steps too, because the history does not list them. */
   readonly isScenario: boolean;
+  /** Whether ftest itself sends those requests. */
+  readonly isTrial?: boolean;
   readonly listeners: readonly StepListener[];
 }
 
@@ -76,7 +78,7 @@ export class StepRecorder {
   readonly #originOf = new WeakMap<OpenStep, Origin>();
   /** The requests whose responses a program received together, and the promises that it then settled. */
   readonly #receipts: { readonly requests: readonly OpenStep[]; readonly waiters: readonly Waiter[] }[] = [];
-  readonly #origins = new Origins();
+  readonly #origins: Origins;
   readonly #connections = new Map<Speaker, Connection>();
   /** The origins of the connections that have sent nothing yet. */
   readonly #openers = new WeakMap<Speaker, Origin>();
@@ -93,6 +95,7 @@ export class StepRecorder {
   constructor({ harness }: Pick<World, 'harness'>, options: RecorderOptions) {
     this.#harness = harness;
     this.#options = options;
+    this.#origins = new Origins(options.isTrial ? harness : undefined);
   }
 
   /** The steps so far, each with the best evidence of its origin. */
