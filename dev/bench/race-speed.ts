@@ -49,14 +49,16 @@ export async function benchRaceSpeed([buildList, projectList, ...args]: readonly
     throw new Error('expected BUILD[,BUILD…] PROJECT[,PROJECT…] TARGET [OPTION…]');
   const pathsIn = (list: string): string[] => list.split(',').map((path) => resolve(process.env.INIT_CWD ?? '.', path));
   const builds = pathsIn(buildList);
-  const speedUps: number[] = [];
+  const timesByProject: number[][] = [];
   for (const project of pathsIn(projectList)) {
     const times: number[] = [];
     for (const build of builds) times.push(await search(build, project, args));
-    speedUps.push(times[0]! / times.at(-1)!);
+    timesByProject.push(times);
   }
-  if (builds.length === 1) return;
-  const mean = speedUps.reduce((product, each) => product * each) ** (1 / speedUps.length);
-  const shown = speedUps.map((each) => each.toFixed(2)).join(', ');
-  console.log(`speed of the last build as a multiple of the first: ${shown}; geometric mean ${mean.toFixed(2)}`);
+  for (const [index, build] of [...builds.entries()].slice(1)) {
+    const speedUps = timesByProject.map((times) => times[0]! / times[index]!);
+    const mean = speedUps.reduce((product, each) => product * each) ** (1 / speedUps.length);
+    const shown = speedUps.map((each) => each.toFixed(2)).join(', ');
+    console.log(`speed of ${basename(build)} as a multiple of the first: ${shown}; geometric mean ${mean.toFixed(2)}`);
+  }
 }
