@@ -1,5 +1,6 @@
 /** Decides by its name whether a variable, a field, or a column holds a credential. */
 
+import { cachedByText } from '../support/text-cache.ts';
 import { sharedByBundles } from './shared-state.ts';
 
 /** Adjusts which values ftest masks. `apiKey`, `api-key`, and `API_KEY` are one name, and `*` stands for any text. */
@@ -49,11 +50,12 @@ export function setSecretNames(names: SecretNames): void {
 export const secretNames = (): SecretNames => state.names;
 
 /** Turns `apiKey` and `api-key` into `api_key`. */
-export const normalizedName = (name: string): string =>
+export const normalizedName = cachedByText((name): string =>
   name
     .replace(/(?<=[a-z])(?=[A-Z])/g, '_')
     .replace(/[-.]/g, '_')
-    .toLowerCase();
+    .toLowerCase(),
+);
 
 function isListed(name: string, patterns: readonly string[] = []): boolean {
   const sourceOf = (pattern: string): string =>

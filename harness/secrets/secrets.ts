@@ -69,6 +69,7 @@ const convertOrKeep = (convert: (text: string) => string, text: string): string 
 
 /** Returns the passwords of URLs in a command or a connection string, and the values that follow a credential's name. */
 function secretsIn(text: string): readonly string[] {
+  if (!/[=\s@]/.test(text)) return [];
   const passwords = [...text.matchAll(passwordInUrl)]
     .map(([, , password]) => password as string)
     // A password that is also the URL's user or database is an ordinary word of this project.

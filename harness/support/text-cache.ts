@@ -1,5 +1,5 @@
 /** The total length of the texts that one cache keeps. */
-const lengthMax = 2 ** 20;
+const lengthMax = 2 ** 22;
 
 /** Counts for each entry, so that many short texts are limited too. */
 const lengthPerEntry = 64;

@@ -63,6 +63,7 @@ function executeOnce(outer: Session, options: ExecuteOptions, sharedBoot?: Share
       Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot });
       if (spec.trial !== undefined) world.seedClients(spec.trial.testSeed);
       world.shiftClocks(spec.trial === undefined ? 0 : clockShiftOf(spec.trial));
+      world.sharesClientFetch = spec.trial !== undefined;
       // A harvested request lacks its test's mocks, and must only fail by itself.
       world.allowsUnknownNames = spec.trial?.source.kind === 'harvest';
       if (system.kind === 'program') {

@@ -41,6 +41,8 @@ export class World {
   clockShiftMs = 0;
   /** Whether a name outside the cluster simply does not exist. Otherwise a Node.js program that looks it up ends the run. */
   allowsUnknownNames = false;
+  /** Whether the harness may use the `fetch` of earlier runs, which has no timeouts. See ../nodejs/private/fetch.ts. */
+  sharesClientFetch = false;
   readonly optimization = new Optimization();
   readonly incarnations = new Set<Incarnation>();
   /** The incarnations that have ended but still hold resources. */

@@ -6,7 +6,15 @@
 import { dirname, join, resolve } from 'node:path';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import type { StoreEntries } from '../../machine/files/store-entries.ts';
-import { mkdirSync, readdirSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from '../checkpoint/taped-files.ts';
+import {
+  mkdirSync,
+  readdirSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+  taped,
+  writeFileSync,
+} from '../checkpoint/taped-files.ts';
 import type { Channel } from '../system-call.ts';
 import { isBelow, lstatOf } from './resolve-path.ts';
 import { type Mount, ownFolders, RootFolder } from './root-folder.ts';
@@ -32,7 +40,7 @@ export class HostRoot extends RootFolder {
       if (this.#exposed.has(entry) || this.#isBlank(entry, '/tmp') || lstatOf(this.path + entry) !== undefined)
         continue;
       this.#exposed.add(entry);
-      this.mount(this.#linkReal(entry));
+      this.mount(linkReal(this.path, entry));
     }
   }
 
@@ -136,20 +144,24 @@ export class HostRoot extends RootFolder {
   }
 
   #linkRealEntries(folder: string): void {
-    const entries = readdirSync(folder).map((name) => join(folder, name));
-    const shown = entries.filter((entry) => !ownFolders.includes(entry) && entry !== '/.host').sort();
-    this.mount(shown.flatMap((entry) => this.#linkReal(entry)));
+    this.mount(taped(linkRealEntries)(this.path, folder));
   }
+}
 
-  /** Returns the mount that a folder needs. */
-  #linkReal(path: string): readonly Mount[] {
-    const stats = lstatOf(path);
-    if (stats?.isDirectory()) {
-      mkdirSync(this.path + path);
-      return [[`/.host${path}`, path]];
-    }
-    if (stats !== undefined)
-      symlinkSync(stats.isSymbolicLink() ? readlinkSync(path) : `/.host${path}`, this.path + path);
-    return [];
+/** Shows a real entry below a machine's root folder, and returns the mount that a folder needs. */
+function linkReal(root: string, path: string): readonly Mount[] {
+  const stats = lstatOf(path);
+  if (stats?.isDirectory()) {
+    mkdirSync(root + path);
+    return [[`/.host${path}`, path]];
   }
+  if (stats !== undefined) symlinkSync(stats.isSymbolicLink() ? readlinkSync(path) : `/.host${path}`, root + path);
+  return [];
+}
+
+/** It is taped as a whole, so that a playback does not inspect the hundreds of entries of /etc again. */
+function linkRealEntries(root: string, folder: string): readonly Mount[] {
+  const entries = readdirSync(folder).map((name) => join(folder, name));
+  const shown = entries.filter((entry) => !ownFolders.includes(entry) && entry !== '/.host').sort();
+  return shown.flatMap((entry) => linkReal(root, entry));
 }

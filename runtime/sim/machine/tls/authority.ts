@@ -119,7 +119,12 @@ export function certificateOf(owner: string): Buffer {
   return sequence(signed, algorithm, bits(sign(authority, signed)));
 }
 
-export const authorityCertificate = (): Buffer => certificateOf(authority);
+let ownCertificate: Buffer | undefined;
+
+export function authorityCertificate(): Buffer {
+  ownCertificate ??= certificateOf(authority);
+  return ownCertificate;
+}
 
 export const authorityPem = (): string =>
   `-----BEGIN CERTIFICATE-----\n${authorityCertificate()

@@ -24,10 +24,10 @@ const classes = [
   ...[http.Server, http.IncomingMessage, http.ServerResponse, http.ClientRequest],
 ];
 
-const shared: readonly object[] = [Math, JSON, ...classes.flatMap((each) => [each, each.prototype])];
+const common: readonly object[] = [Math, JSON, ...classes.flatMap((each) => [each, each.prototype])];
 
-/** Returns the function that undoes all later changes to the common built-in classes. */
-export function saveSharedObjects(): () => void {
+/** Returns the function that undoes all later changes to some objects, by default the common built-in classes. */
+export function saveSharedObjects(shared = common): () => void {
   const saved = shared.map((object) => [object, Object.getOwnPropertyDescriptors(object) as Untyped] as const);
   return () => {
     for (const [object, descriptors] of saved) {
