@@ -28,7 +28,7 @@ const native = [
   'cli/{rules,situations}.test.ts',
   'engine/simulator/{move-to-supervisor,yield-points}.test.ts',
   'runtime/user-tests/command-scenario.test.ts',
-  'engine/races/{generated-services,harvest,harvest-workers,inside-statements,jobs,long-test,queues,ranking,search,search-order,shortcuts,kinds-search,shared-connection-search}.test.ts',
+  'engine/races/{confirmations,generated-services,harvest,harvest-workers,inside-statements,jobs,long-test,queues,ranking,search,search-order,shortcuts,kinds-search,shared-connection-search,warm-up}.test.ts',
   'runtime/races/data/{contract,mysql-candidates}.test.ts',
   'examples/native-programs.test.ts',
   'examples/ten-bugs.test.ts',

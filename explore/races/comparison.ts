@@ -116,7 +116,7 @@ export class Comparison {
   async #confirm(suspect: Suspect): Promise<Suspect | undefined> {
     const { order, kind, differences, excused } = suspect;
     const isPatient = this.#mayHeal(suspect);
-    const run = await this.#perform(order, 'confirming', { isPatient, isTraced: true });
+    const run = await this.#repeatInAnotherBoot(suspect, { isPatient, isTraced: true });
     if (order.holds.length > 0 && run.holdsReached === 0)
       throw new Untestable(
         'runs-differ',
@@ -138,6 +138,13 @@ export class Comparison {
     if (again.kind === kind && (differences.length === 0 || sharesDifference(suspect, again, this.#serial.rules)))
       return again;
     throw new Untestable('runs-differ', `the runs do not repeat: they differ in ${again.places[0] ?? 'the replies'}`);
+  }
+
+  /** The clocks of `confirming` may be so far ahead that a signature with a fixed time has expired. */
+  async #repeatInAnotherBoot({ order, run: { replies } }: Suspect, variation: Variation): Promise<Run> {
+    const run = await this.#perform(order, 'confirming', variation);
+    const hasNewRefusal = run.replies.some((reply, i) => mayRefuseSignature(reply) && !mayRefuseSignature(replies[i]));
+    return hasNewRefusal ? this.#perform(order, 'third', variation) : run;
   }
 
   /** A fault of a job has had hours already, so only missing work gets a further day. No later job takes a message back. */

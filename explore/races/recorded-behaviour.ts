@@ -33,7 +33,8 @@ export function sendsRecordedStatements(recorded: TestRequest, index: number, ru
 const isState = (value: Json): boolean =>
   value === null || typeof value === 'boolean' || (typeof value === 'string' && isWords(value));
 
-const outlineOf = ({ table, before, after }: Change): string =>
+/** Describes a change without the values that could be generated. */
+export const outlineOf = ({ table, before, after }: Change): string =>
   JSON.stringify([
     table,
     before === undefined,

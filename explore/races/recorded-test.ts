@@ -3,6 +3,8 @@
 import { backgroundRowsOf } from '../../checkers/serial/background-rows.ts';
 import { type DataRules, exactRules } from '../../checkers/serial/generated-values.ts';
 import { withLearnedValues } from '../../checkers/serial/learning.ts';
+import { ProgramHung } from '../../harness/diagnostics/failures.ts';
+import { SupervisorNeeded } from '../../harness/diagnostics/supervisor-needed.ts';
 import { Gaps } from '../../harness/races/gaps.ts';
 import { describeSource } from '../../harness/races/request-source.ts';
 import type { Background, Recording, Statement } from '../../harness/races/trial.ts';
@@ -19,6 +21,8 @@ import type { Trials } from './trials.ts';
 export interface RecordedTest {
   readonly trials: Trials;
   readonly requests: readonly TestRequest[];
+  /** The second recording, which has the boot of the experiments. */
+  readonly mainRecording: Recording;
   /** Each job once for every request after which it has worked. Empty until `withJobs`. */
   readonly jobs: readonly TestJob[];
   /** The names of the jobs that have changed nothing. */
@@ -40,6 +44,8 @@ export interface RecordedTest {
   /** Whether the requests with each signature behave the same with moved sequences, as far as that is known. */
   readonly toleratesMove: Map<string, boolean>;
   readonly gaps: Gaps;
+  /** Whether the test or one of its requests has failed in the first recording, but not in the second. */
+  readonly hasFailedOnlyAtFirst: boolean;
   /** A message if so little of the test has worked that the search cannot be valid. */
   readonly problem?: string | undefined;
 }
@@ -110,8 +116,34 @@ function gapsOf(
   return gaps;
 }
 
-/** Resolves with a message for the user if the test cannot be used. */
+/** Whether a request that may write has failed only in the first recording. */
+function failsOnlyAtFirst(first: Recording, second: Recording): boolean {
+  const passed = new Set(
+    second.requests.flatMap(({ position, reply }) => (reply.kind === 'ok' ? String(position) : [])),
+  );
+  return first.requests.some(
+    ({ position, reply }) => position[1] === 0 && reply.kind !== 'ok' && passed.has(String(position)),
+  );
+}
+
+/**
+ * Resolves with a message for the user if the test cannot be used. The code for source lines needs variables such as PYTHONPATH,
+ * and an application may work only if it can set those itself. After a sign of that, the test is recorded again without the code.
+ */
 export async function recordTest(trials: Trials, ignored: readonly string[]): Promise<RecordedTest | string> {
+  const fallback = trials.withLateStackTags();
+  if (fallback === undefined) return recordWith(trials, ignored);
+  try {
+    const test = await recordWith(trials, ignored);
+    if (typeof test !== 'string' && !test.hasFailedOnlyAtFirst) return test;
+  } catch (error) {
+    // The whole command starts again after these.
+    if (error instanceof SupervisorNeeded || error instanceof ProgramHung) throw error;
+  }
+  return recordWith(fallback, ignored);
+}
+
+async function recordWith(trials: Trials, ignored: readonly string[]): Promise<RecordedTest | string> {
   const isCommand = trials.source.kind === 'command';
   const name = describeSource(trials.source);
   const subject = capitalize(name);
@@ -154,6 +186,7 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
   return {
     trials,
     requests,
+    mainRecording: second,
     jobs: [],
     idleJobs: [],
     queues: [...new Set(statements.flatMap(({ queue }) => queue?.library ?? []))],
@@ -169,6 +202,7 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
     backgroundPlaces: new Set(),
     toleratesMove: new Map(),
     gaps,
+    hasFailedOnlyAtFirst: failsOnlyAtFirst(first, second) || (failure !== undefined && laterFailure === undefined),
     problem,
   };
 }

@@ -27,7 +27,7 @@ import {
 } from './recorded-behaviour.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import { needsColdRuns, tablesOf } from './test-requests.ts';
-import { type Boot, type Run, Untestable } from './trials.ts';
+import { type Boot, confirms, type Run, Untestable } from './trials.ts';
 
 export type Variation = Partial<Pick<Experiment, 'copies' | 'isPatient' | 'isTraced' | 'sequenceMove' | 'probes'>> &
   Pick<SerialScript, 'jobs' | 'waits'>;
@@ -167,18 +167,24 @@ export class SerialRuns {
       ...(jobs.length > 0 && { jobs: jobs.map(({ trigger: _, ...job }) => job), fault, sharesTrigger }),
       ...this.#approach,
       // A finding must appear in the whole test, and a probe may need any of its data.
-      ...((boot === 'confirming' || variation.probes) && { answers: undefined }),
+      ...((confirms(boot) || variation.probes) && { answers: undefined }),
       script,
       copies: 1,
       writtenTables: writtenTablesOf([...first.changes, ...second.changes]),
       background: this.#test.background,
       stallMs: Math.round(stallMsMin + 2 * Math.max(first.durationMs, second.durationMs)),
       hasFollowUps: [...first.statements, ...second.statements].some((each) => each.isAfterReply && !each.isFromWorker),
-      isCold: needsColdRuns(this.#test.requests),
+      isCold: needsColdRuns(this.#test.requests) || this.#isFirstRequest,
       ...variation,
       ...(copies && { copies }),
     };
     return this.#test.trials.perform(experiment, boot);
+  }
+
+  /** Whether it is the first writing request alone, whose runs can show a race in the application's lazy initialization. */
+  get #isFirstRequest(): boolean {
+    const { first, second } = this.#pair;
+    return first === second && first === this.#test.requests.find(({ isWriting }) => isWriting);
   }
 
   /** The serial order that shows whether the pair behaves as recorded. */

@@ -5,7 +5,7 @@ import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import { type GapCode, gapKinds } from '../../harness/races/gaps.ts';
 import type { RequestSource } from '../../harness/races/request-source.ts';
-import type { Experiment, Observation, Trial, TrialReport } from '../../harness/races/trial.ts';
+import type { Experiment, Observation, Recording, Replay, Trial, TrialReport } from '../../harness/races/trial.ts';
 import type { AssertionsVerdict } from '../../harness/results/assertions.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { trialBootPlanOf } from '../../harness/run/boot-plan.ts';
@@ -28,10 +28,13 @@ export type RunSpec = (spec: TestSpec) => Promise<Results>;
 
 /**
  * Branches of one boot share the state of the application's random generators, so only `other` can show what is generated.
- * All findings are confirmed in a third boot. A run with an extra seed has no checkpoint.
+ * `confirming` is a branch of `other` with a seed of its own. It equals `third` if `other` would give no source lines. A run with an
+ * extra seed has no checkpoint.
  */
 export type Boot = keyof typeof seedOffsets | { readonly extraSeed: number };
-const seedOffsets = { main: 0, other: 1, confirming: 2 };
+const seedOffsets = { main: 0, other: 1, confirming: 2, third: 2 };
+
+export const confirms = (boot: Boot): boolean => boot === 'confirming' || boot === 'third';
 
 /** The clocks of `other` differ in their minutes and seconds. Webhooks commonly refuse a signature that is five minutes off. */
 const clockShiftMs = 197_300;
@@ -110,12 +113,18 @@ export class Trials {
   readonly #run: RunSpec;
   /** Whether runs that share a boot have Node.js programs under the supervisor. They have checkpoints there, but no source lines. */
   #bootSupervised = false;
+  /** Whether `other` has the code for the source lines of native programs. */
+  #otherLoadsStackTags: boolean;
+  /** Whether the application has a Node.js program that does not need the supervisor. */
+  #hasPlainNodejs = false;
   /** The time for which the application runs before the test, so that the jobs of its start do not fall into experiments. */
   #warmUpMs: number | undefined;
+  #warmUp: Trial['warmUp'];
 
   constructor(test: RacedTest, run: RunSpec) {
     this.test = test;
     this.#run = run;
+    this.#otherLoadsStackTags = capabilitiesOf(test.spec.runtime).deterministic;
   }
 
   get source(): RequestSource {
@@ -137,11 +146,21 @@ export class Trials {
     const servers = this.test.spec.roles?.flatMap(({ hasClients, nodes }) => (hasClients ? nodes : [])) ?? [];
     const plan = trialBootPlanOf(results.cost, servers);
     this.#bootSupervised = plan.bootSupervised;
+    this.#hasPlainNodejs = Object.keys(results.cost?.nodejsStarts ?? {}).length > 0;
+    if (plan.bootSupervised) this.#otherLoadsStackTags = false;
     this.hasCostlyStart = plan.hasCostlyStart;
     this.repeatsEarlierRequests = plan.startsInEachRun && ['scenario', 'har'].includes(this.source.kind);
     const { idle } = results.trial?.recording ?? {};
     if (idle?.hasDelayedStart) this.#warmUpMs = idle.background.watchedMs;
     return reportOf(results);
+  }
+
+  /** Returns new trials of the same test, in which only confirmations get the code for source lines. Real processes never get it. */
+  withLateStackTags(): Trials | undefined {
+    if (!capabilitiesOf(this.test.spec.runtime).deterministic) return undefined;
+    const trials = new Trials(this.test, this.#run);
+    trials.#otherLoadsStackTags = false;
+    return trials;
   }
 
   /** Uses the boot of the experiments. A Node.js program that does not work under the supervisor goes without it. */
@@ -159,11 +178,19 @@ export class Trials {
     return attempt();
   }
 
+  /** Records the test after a warm-up, which later experiments then have too if the recording is accepted. */
+  async tryWarmUp(warmUp: readonly Replay[], accepts: (recording: Recording) => boolean): Promise<void> {
+    const report = await this.#run(this.#specOf('main', { warmUp })).then(reportOf, () => undefined);
+    const { recording, failure, exit, brokenRules } = report ?? {};
+    if (recording !== undefined && (failure ?? exit ?? brokenRules) === undefined && accepts(recording))
+      this.#warmUp = warmUp;
+  }
+
   /** Throws an Untestable if the run does not get as far as the experiment's end. */
   async perform(experiment: Experiment, boot: Boot): Promise<Run> {
     const { observation, failure, missingJob, ...violations } = reportOf(
       await this.#runExperiment(
-        { ...experiment, isRare: boot !== 'main', isCold: experiment.isCold || boot === 'confirming' },
+        { ...experiment, isRare: boot !== 'main', isCold: experiment.isCold || confirms(boot) },
         boot,
       ).catch(experiment.jobs && asUntestable),
     );
@@ -183,9 +210,16 @@ export class Trials {
     return watched;
   }
 
-  /** Source lines need variables such as PYTHONPATH, and an application may start only if it can set those itself. */
+  /** A confirmation goes without source lines if the application does not work with them. */
   async #runExperiment(experiment: Experiment, boot: Boot): Promise<Results> {
-    if (boot !== 'confirming' || !experiment.isTraced) return this.#run(this.#specOf(boot, { experiment }));
+    if (this.#warmUp !== undefined && boot === 'main' && experiment.copies === 1 && !experiment.isCold) {
+      const results = await this.#run(this.#specOf(boot, { experiment, warmUp: this.#warmUp }));
+      const { replies = [], probeResults = [] } = results.trial?.observation ?? {};
+      // A rate limiter in the application's memory has also counted the warm-up.
+      if (![...replies, ...probeResults.map(({ reply }) => reply)].some((reply) => reply?.status === 429))
+        return results;
+    }
+    if (!confirms(boot) || !experiment.isTraced) return this.#run(this.#specOf(boot, { experiment }));
     const attempt = (hasStackTags: boolean): Promise<Results> =>
       this.#run(this.#specOf(boot, { experiment: { ...experiment, hasStackTags } }));
     const results = await attempt(true).catch(() => undefined);
@@ -199,16 +233,27 @@ export class Trials {
     const base = (fields.experiment?.copies === 2 && this.test.withTwoCopies) || this.test.spec;
     const seed =
       (base.seed + (typeof boot === 'string' ? seedOffsets[boot] : seedOffsets.confirming + 1 + boot.extraSeed)) >>> 0;
+    const hasStackTags = fields.experiment?.hasStackTags === true;
+    const hasLinesInOther = this.#otherLoadsStackTags && !this.#hasPlainNodejs;
+    const isFromOther = boot === 'other' || (boot === 'confirming' && hasStackTags && hasLinesInOther);
+    const loadsStackTags = isFromOther ? this.#otherLoadsStackTags : hasStackTags;
+    const bootSeed = isFromOther ? (base.seed + seedOffsets.other) >>> 0 : seed;
     const spec = {
       ...base,
       seed,
       opTimeoutMs: trialMsMax,
-      trial: { source: this.source, testSeed: base.seed, ...(boot === 'other' && { clockShiftMs }), ...fields },
+      trial: {
+        source: this.source,
+        testSeed: base.seed,
+        loadsStackTags,
+        ...(isFromOther && { clockShiftMs }),
+        ...fields,
+      },
     };
     const isShared = capabilitiesOf(spec.runtime).deterministic && typeof boot === 'string';
     return withOptions(spec, {
       warmUpMs: this.#warmUpMs,
-      ...(isShared && { bootSeed: seed, bootSupervised: this.#bootSupervised && boot !== 'confirming' }),
+      ...(isShared && { bootSeed, bootSupervised: this.#bootSupervised && !confirms(boot) }),
     });
   }
 }

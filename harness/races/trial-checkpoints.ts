@@ -29,7 +29,12 @@ function earlierPointsOf([unsafe, safe]: Position): readonly TrialCheckpoint[] {
   }));
 }
 
-export function checkpointsOf({ experiment, source }: Trial): readonly TrialCheckpoint[] {
+export const checkpointsOf = (trial: Trial): readonly TrialCheckpoint[] => [
+  ...(trial.warmUp === undefined ? [] : [{ name: 'after the warm-up', isCommon: true }]),
+  ...pointsInTestOf(trial),
+];
+
+function pointsInTestOf({ experiment, source }: Trial): readonly TrialCheckpoint[] {
   if (experiment === undefined || experiment.answers !== undefined) return [];
   const { position, setUp, isRare, jobs } = experiment;
   const own = { name: beforeRequest(position), isCommon: false };

@@ -26,6 +26,10 @@ export interface Trial {
   readonly clockShiftMs?: number;
   /** Whether a recording goes on after the test, to see what the application does by itself. */
   readonly watchesIdle?: boolean;
+  /** Whether supervised programs get the code that reports their source lines. It is inactive until an experiment has `hasStackTags`. */
+  readonly loadsStackTags?: boolean;
+  /** The requests that are sent before the test, and whose changes in the databases are undone. */
+  readonly warmUp?: readonly Replay[] | undefined;
   readonly experiment?: Experiment;
 }
 
@@ -158,11 +162,11 @@ export interface Experiment {
   readonly isPatient?: boolean;
   /** Whether to record responses and source lines. */
   readonly isTraced?: boolean;
-  /** Whether supervised programs get the code that reports their source lines. */
+  /** Whether supervised programs report their source lines. */
   readonly hasStackTags?: boolean;
   /** Set if few experiments with this boot have the same position. */
   readonly isRare?: boolean;
-  /** Set if no other harvested case may come first, as none does in a replay. */
+  /** Set if neither a warm-up nor another harvested case may come first, as none does in a replay. */
   readonly isCold?: boolean;
   readonly probes?: readonly Probe[];
 }

@@ -8,12 +8,12 @@ import type { Change } from '../../checkers/serial/outcome.ts';
 import type { HttpRequest, HttpResponse } from '../../harness/races/http-messages.ts';
 import { changedRowOf, readdressed } from '../../harness/races/lookups.ts';
 import { hasName } from '../../harness/races/names.ts';
-import type { Experiment, Observation, Position, ProbeResult, Replay, TrialReport } from '../../harness/races/trial.ts';
+import type { Experiment, Observation, Position, ProbeResult, TrialReport } from '../../harness/races/trial.ts';
 import { afterSetUp, beforeRequest, checkpointsOf } from '../../harness/races/trial-checkpoints.ts';
-import { valuesOf, withValues } from '../../harness/races/values.ts';
-import { Application, decompressed } from '../user-tests/application.ts';
+import { Application } from '../user-tests/application.ts';
 import type { TestClient } from '../user-tests/test-client.ts';
 import type { DataWatch } from './data/data-watch.ts';
+import { type Exchange, Exchanges } from './exchanges.ts';
 import { forward } from './forward.ts';
 import { ActivityWatch } from './jobs/activity-watch.ts';
 import { ScriptRunner } from './script-runner.ts';
@@ -21,11 +21,6 @@ import { moveSequences } from './sequence-moves.ts';
 import type { TrialSetting } from './setting.ts';
 import { followUpMs } from './statement-watch.ts';
 import { UserTest } from './user-test.ts';
-
-interface Exchange {
-  readonly request: HttpRequest;
-  readonly response?: HttpResponse | undefined;
-}
 
 /** Covers the quiet period after the last work. */
 const settlingMs = 500;
@@ -35,7 +30,7 @@ export class ExperimentRun {
   readonly #experiment: Experiment;
   readonly #data: DataWatch;
   readonly #application: Application;
-  readonly #exchanges = new Map<string, Exchange>();
+  readonly #exchanges = new Exchanges();
   readonly #checkpoints: ReadonlySet<string>;
   readonly #answers: ReadonlyMap<string, HttpResponse>;
   readonly #startMs = Date.now();
@@ -58,13 +53,14 @@ export class ExperimentRun {
       const watch = new ActivityWatch(this.#setting, background, this.#data);
       return { watched: await watch.run(() => this.#application.send(first), script.watchMs) };
     }
-    this.#exchanges.set(String(position), { request: first });
+    this.#exchanges.add(position, { request: first });
     const runner = new ScriptRunner(this.#setting, this.#experiment, this.#application, this.#data);
     if (jobs === undefined) await this.#setUp();
+    if (this.#experiment.hasStackTags) this.#setting.scope.beginStackTags?.();
     await runner.prepare();
     const missingJob = jobs && (await this.#triggerJobs(runner, first));
     if (missingJob !== undefined) return { missingJob };
-    const leading = repeated === undefined ? first : this.#exchanges.get(String(repeated))?.request;
+    const leading = repeated === undefined ? first : this.#exchanges.at(repeated)?.request;
     if (leading === undefined) return { failure: 'the test does not send the webhook in every run' };
     const observation = await this.#observe(runner, [leading, this.#secondOr(last)]);
     return { observation: { ...observation, probeResults: await this.#probe(first, observation.changes) } };
@@ -72,14 +68,14 @@ export class ExperimentRun {
 
   #secondOr(own: HttpRequest): HttpRequest {
     const { second } = this.#experiment;
-    return second !== undefined && 'request' in second ? this.#requestOf(second) : own;
+    return second !== undefined && 'request' in second ? this.#exchanges.requestOf(second) : own;
   }
 
   async #setUp(): Promise<void> {
     for (const [index, replay] of this.#experiment.setUp.entries()) {
       // Some requests have been left out, but later ones have the ids of the recording.
       await this.#data.advanceSequences(replay.sequences);
-      const request = this.#requestOf(replay);
+      const request = this.#exchanges.requestOf(replay);
       await this.#note(replay.position, { request, response: await this.#application.send(request) });
       this.#reach(afterSetUp(this.#experiment, index + 1));
     }
@@ -92,7 +88,8 @@ export class ExperimentRun {
       runner.sendBefore(
         request,
         async () => {
-          this.#exchanges.set(String(at), { request, response: await this.#application.send(request) });
+          const response = await this.#application.send(request);
+          if (at !== undefined) this.#exchanges.add(at, { request, response });
         },
         awaited,
       );
@@ -100,7 +97,7 @@ export class ExperimentRun {
     if (missing !== undefined || sharesTrigger) return missing;
     for (const replay of setUp) {
       await this.#data.advanceSequences(replay.sequences);
-      await send(this.#requestOf(replay), [], replay.position);
+      await send(this.#exchanges.requestOf(replay), [], replay.position);
     }
     return jobs!.length === 1 ? undefined : send(this.#secondOr(trigger), [1]);
   }
@@ -113,7 +110,7 @@ export class ExperimentRun {
     const results: ProbeResult[] = [];
     for (const { request: recorded = first, bindings, lookups } of this.#experiment.probes ?? []) {
       const addressed = readdressed(recorded, lookups, (lookup) => changedRowOf(lookup, changes).value);
-      const request = this.#requestOf({ request: addressed, bindings });
+      const request = this.#exchanges.requestOf({ request: addressed, bindings });
       const { kind, status } = this.#application.replyOf(request, await this.#application.send(request));
       const rows = lookups.map((lookup) => changedRowOf(lookup, changes));
       const address = JSON.stringify(rows.map(({ value, isNew }) => isNew || value));
@@ -173,7 +170,7 @@ export class ExperimentRun {
   }
 
   async #note(position: Position, exchange: Exchange): Promise<void> {
-    this.#exchanges.set(String(position), exchange);
+    this.#exchanges.add(position, exchange);
     await this.#awaitFollowUps();
   }
 
@@ -186,18 +183,5 @@ export class ExperimentRun {
       await sleep(followUpMs.quiet);
       if (holds.statements === statements) return;
     }
-  }
-
-  #requestOf({ request, bindings }: Pick<Replay, 'request' | 'bindings'>): HttpRequest {
-    const replacements = bindings.map(({ value, sources }) => {
-      const [current = value] = sources.flatMap(({ position, path }) => {
-        const exchange = this.#exchanges.get(String(position));
-        return (
-          (exchange && valuesOf(exchange.request, exchange.response && decompressed(exchange.response))[path]) ?? []
-        );
-      });
-      return [value, current] as const;
-    });
-    return withValues(request, new Map(replacements));
   }
 }

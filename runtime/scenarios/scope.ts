@@ -17,6 +17,8 @@ export interface ScenarioScope {
   announce?(message: string): void;
   /** Called at each checkpoint of a trial. */
   checkpoint?(): void;
+  /** Makes supervised programs add their calling frames to their statements, if the trial has `loadsStackTags`. */
+  beginStackTags?(): void;
   /** Records the steps of programs until the returned function is called. */
   beginTrace?(): () => readonly ProgramStep[];
   /** Returns a text for each file that programs have written on a node, which changes with the file. Absent in real time. */

@@ -9,6 +9,7 @@ export const redis: DatabaseDescriptor<RedisDatabase> = {
   isSql: false,
   systemSchemas: [],
   sharesConnections: true,
+  pollsOwnStat: true,
   urlVariable: 'REDIS_URL',
   usualName: 'redis',
   debianServer: { name: 'Redis', debianPackage: 'redis-server' },

@@ -131,9 +131,12 @@ module FtestHarvest
   module StackTags
     FRAMES_MAX = 8
 
+    # Statements get their tags only once this file exists.
+    SWITCH = ENV['FTEST_STACK_TAGS']
+
     # MySQL takes a comment after the last semicolon for another statement.
     def self.tagged(sql)
-      return sql if sql.include?('/*ftest-stack ')
+      return sql if sql.include?('/*ftest-stack ') || !File.exist?(SWITCH)
 
       own = caller_locations.select { |frame| frame.absolute_path&.start_with?("#{Dir.pwd}/") }
       frames = own.reject { |frame| frame.absolute_path.include?('/gems/') }.first(FRAMES_MAX)
@@ -153,7 +156,7 @@ module FtestHarvest
     end
   end
 
-  if ENV['FTEST_STACK_TAGS']
+  if StackTags::SWITCH
     on_definition('ActiveRecord::ConnectionAdapters::AbstractAdapter') { |adapter| adapter.prepend(StackTags) }
   end
 

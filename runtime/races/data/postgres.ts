@@ -10,6 +10,7 @@ import { PostgresBarrier } from './postgres-barrier.ts';
 import { readOmitted, readSchema, type Schema, type Table } from './postgres-schema.ts';
 import { PostgresSequences } from './postgres-sequences.ts';
 import { type Query, queryOf } from './postgres-session.ts';
+import { undoChanges } from './postgres-undo.ts';
 import type { OmittedData, Store } from './store.ts';
 
 interface RowVersion {
@@ -18,6 +19,16 @@ interface RowVersion {
   readonly isRecent: boolean;
   readonly json: string;
 }
+
+interface ChangedVersions {
+  readonly tables: readonly Table[];
+  readonly gone: readonly RowVersion[];
+  readonly added: readonly RowVersion[];
+}
+
+/** A location is a `ctid` followed by `xmin`. */
+const ctidsIn = (versions: readonly RowVersion[], index: number): readonly string[] =>
+  versions.flatMap(({ table, location }) => (table === index ? location.replace(/\d+$/, '') : []));
 
 /** PostgreSQL plans a long UNION in quadratic time. */
 const tablesPerQuery = 50;
@@ -83,12 +94,9 @@ export class PostgresStore implements Store {
   }
 
   async changes(): Promise<readonly Change[]> {
-    await this.#present('BEGIN ISOLATION LEVEL REPEATABLE READ');
-    const tables = await this.#readTables();
-    // In this order, a version that both snapshots see and the first list has is in the second list too.
-    const before = await this.#versionsIn(this.#past, tables);
-    const after = await this.#versionsIn(this.#present, tables);
-    this.#horizon = undefined;
+    // The locks of the first session must end early, or the second could queue behind a statement that waits for them.
+    const { tables, gone, added } = await this.#compareSnapshots(() => this.#past('ROLLBACK'));
+    await this.#present('ROLLBACK');
     const changes = new Map<string, Change>();
     const add = (side: 'before' | 'after', { table, location, json }: RowVersion): void => {
       const { name, key: columns } = tables[table] as Table;
@@ -97,9 +105,26 @@ export class PostgresStore implements Store {
       const id = `${name} ${key ?? `${table} ${location}`}`;
       changes.set(id, { ...changes.get(id), table: name, ...(key && { key }), [side]: row });
     };
-    for (const [id, version] of before) if (!after.has(id)) add('before', version);
-    for (const [id, version] of after) if (version.isRecent && !before.has(id)) add('after', version);
+    for (const version of gone) add('before', version);
+    for (const version of added) add('after', version);
     return [...changes.values()];
+  }
+
+  async prepareUndo(): Promise<() => Promise<void>> {
+    const undoSequences = await this.sequences.prepareUndo();
+    await this.mark();
+    return async () => {
+      const { tables, gone, added } = await this.#compareSnapshots();
+      const changed = tables.map(({ quotedName }, index) => ({
+        quotedName,
+        gone: ctidsIn(gone, index),
+        added: ctidsIn(added, index),
+      }));
+      await undoChanges(this.#past, this.#present, changed);
+      await this.#past('ROLLBACK');
+      await this.#present('COMMIT');
+      await undoSequences();
+    };
   }
 
   omitted(): Promise<readonly OmittedData[]> {
@@ -111,13 +136,27 @@ export class PostgresStore implements Store {
     return this.#schema.tables;
   }
 
-  /** Ends the session's transaction, and thereby its locks. */
+  /** Leaves both sessions in their transactions. `afterPast` is called once the old snapshot has been read. */
+  async #compareSnapshots(afterPast?: () => Promise<unknown>): Promise<ChangedVersions> {
+    await this.#present('BEGIN ISOLATION LEVEL REPEATABLE READ');
+    const tables = await this.#readTables();
+    // In this order, a version that both snapshots see and the first list has is in the second list too.
+    const before = await this.#versionsIn(this.#past, tables);
+    await afterPast?.();
+    const after = await this.#versionsIn(this.#present, tables);
+    this.#horizon = undefined;
+    return {
+      tables,
+      gone: [...before].flatMap(([id, version]) => (after.has(id) ? [] : version)),
+      added: [...after].flatMap(([id, version]) => (version.isRecent && !before.has(id) ? version : [])),
+    };
+  }
+
   async #versionsIn(query: Query, tables: readonly Table[]): Promise<ReadonlyMap<string, RowVersion>> {
     const versions: RowVersion[] = [];
     for (const select of selectsOf(tables)) {
       for (const version of await query.prepared<RowVersion>(select, `'${this.#horizon}'`)) versions.push(version);
     }
-    await query('ROLLBACK');
     return new Map(versions.map((version) => [`${version.table} ${version.location}`, version]));
   }
 }

@@ -97,6 +97,8 @@ export class Kernel implements Channel {
   readonly root: RootFolder;
   readonly streams = new Map<number, Stream>();
   readonly programs = new Map<number, Supervised>();
+  /** Whether programs do not find /proc/self/stat, which costs as much as dozens of other calls. */
+  hidesOwnStat = false;
   /** Called after a step that has written to a log. */
   onLogged = (): void => {};
   /** Called after the step in which the call was made. */

@@ -33,9 +33,9 @@ function keysOf({ test, journal }: Session, points: readonly TrialCheckpoint[]):
   ];
   const scenario = bootPrepare || bootRequests !== undefined ? [spec.workload, bootRequests, audit] : [];
   const harvest = spec.trial?.source.kind === 'harvest' && spec.trial.source.folder;
-  const trial = [spec.trial?.testSeed, harvest, spec.trial?.experiment?.hasStackTags === true];
+  const trial = [spec.trial?.testSeed, harvest, spec.trial?.loadsStackTags === true];
   const first = [bootSeed, system, scenario, journal.programSteps !== undefined, trial];
-  const ofTest = digestOf([first, spec.trial?.source, specOptions(spec).test]);
+  const ofTest = digestOf([first, spec.trial?.source, specOptions(spec).test, spec.trial?.warmUp !== undefined]);
   return [digestOf(first), ...points.map(({ name }) => digestOf([ofTest, name]))];
 }
 

@@ -1,5 +1,6 @@
 /** Provides simulated machines in place of pods, so that the cluster code of the real runtimes runs unchanged. */
 
+import { basename } from 'node:path';
 import { diskModelOf, isSupervised, specOptions } from '../../../../harness/options/spec-options.ts';
 import type { Test } from '../../../../harness/spec/resolved-test.ts';
 import type { ContainerPlan, ContainerSystem } from '../../../../harness/systems/container-system.ts';
@@ -21,7 +22,7 @@ import { nativeLaunchOf, needsSupervisor } from '../../linux/launch.ts';
 import { NativeProgram } from '../../linux/program.ts';
 import { Machine } from '../../machine/incarnation.ts';
 import { type Links, linksOf } from '../../machine/network/links.ts';
-import { withStackTags } from '../../machine/recording/stack-tags.ts';
+import { stackTagSwitch, withStackTags } from '../../machine/recording/stack-tags.ts';
 import { runAs } from '../../machine/running.ts';
 import type { World } from '../../machine/world.ts';
 import { offload } from '../../nodejs/apis/thread-pool.ts';
@@ -60,13 +61,21 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
   readonly #machines = new Map<string, Machine>();
   readonly #test: Test;
   readonly #system: ContainerSystem;
+  /** The disks of the nodes that have loaded the code for stack tags. */
+  readonly #taggingDisks: NativeDisk[] = [];
   #clientDisk: NativeDisk | undefined;
 
   constructor(world: World, test: Test, system: ContainerSystem, boot: Boot) {
     this.#system = system;
     this.#test = test;
     this.#world = world;
-    this.scenarioScope = simulatedScope(world, test.system, boot);
+    this.scenarioScope = {
+      ...simulatedScope(world, test.system, boot),
+      beginStackTags: () => {
+        for (const { kernel } of this.#taggingDisks)
+          runAs(undefined, () => kernel.root.writeScratch('', 0o444, basename(stackTagSwitch)));
+      },
+    };
     this.network = this.proxies = world.stateOf(linksOf);
   }
 
@@ -110,16 +119,18 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
     const sandboxFor = (each: ContainerPlan) =>
       sandboxForPlan(each, (programPlan) => new SimulatedSandbox(disk, programPlan));
     disk.disk.model = diskModelOf(this.#test.spec);
-    const { hasStackTags } = this.#test.spec.trial?.experiment ?? {};
+    const { trial } = this.#test.spec;
     const database = databaseOfNode(this.#system, id);
-    let latest = sandboxFor(
-      isNative && hasStackTags && database === undefined
-        ? withAdapters(withStackTags(plan), { FTEST_STACK_TAGS: '1' })
-        : plan,
-    );
+    const { pollsOwnStat, hasUnusedFiles } = database === undefined ? {} : descriptorOfKind(database);
+    // A container also runs scripts, which may need the file.
+    if (trial !== undefined && pollsOwnStat && plan.container === undefined && disk instanceof NativeDisk)
+      disk.kernel.hidesOwnStat = true;
+    const canTag = disk instanceof NativeDisk && trial?.loadsStackTags && database === undefined;
+    if (canTag) this.#taggingDisks.push(disk);
+    let latest = sandboxFor(canTag ? withAdapters(withStackTags(plan), { FTEST_STACK_TAGS: stackTagSwitch }) : plan);
     // The programs of a container cannot see that shared files have other inode numbers in each command.
-    const mayShare = this.#test.spec.trial ?? (plan.container && specOptions(this.#test.spec).bootSeed !== undefined);
-    const sharesVolumes = mayShare && database && descriptorOfKind(database).hasUnusedFiles;
+    const mayShare = trial ?? (plan.container && specOptions(this.#test.spec).bootSeed !== undefined);
+    const sharesVolumes = mayShare && hasUnusedFiles;
     const imageFolder = sharesVolumes ? this.#world.stateOf(kernelsOf).imageFolder : undefined;
     return {
       sandbox: latest.sandbox,

@@ -51,6 +51,7 @@ function useSnapshot(path: ProcPath, call: SystemCall, program: NativeProgram, c
 
 /** With the outcome `proceed`, the supervisor handles the call as it does for any other path. */
 export function handleProcPath(call: SystemCall, program: NativeProgram): Outcome {
+  if (program.kernel.hidesOwnStat && call.procPath === '/proc/self/stat') return failure('ENOENT');
   const path = ProcPath.parse(posix.resolve('/', call.procPath));
   if (path === undefined || path.entries.length > 0) return 'proceed';
   if (path.process === '1' && supervisorFiles.has(path.name)) {

@@ -15,8 +15,14 @@ import { sourceMapOf } from '../source-maps.ts';
 
 const scriptPath = '/etc/ftest-stack-tags.cjs';
 
+/** Statements get their tags only once this file exists, so runs with and without tags can share a boot. Its folder is never read-only. */
+export const stackTagSwitch = '/.ftest/stack-tags-on';
+
 const script = String.raw`
+const { existsSync } = require('node:fs');
 const Module = require('node:module');
+
+const needsTag = (text) => typeof text === 'string' && !text.includes('/*ftest-stack ') && existsSync('${stackTagSwitch}');
 
 function stackOf(callee) {
   const { stackTraceLimit, prepareStackTrace } = Error;
@@ -39,7 +45,7 @@ function addTags({ prototype }) {
   prototype.query = function query(config, ...rest) {
     const text = typeof config === 'string' ? config : config?.text;
     // The text of a named statement must not change.
-    if (typeof text !== 'string' || config.name || config.submit || text.includes('/*ftest-stack '))
+    if (!needsTag(text) || config.name || config.submit)
       return original.call(this, config, ...rest);
     const tagged = text + tagOf(query);
     return original.call(this, typeof config === 'string' ? tagged : Object.create(config, { text: { value: tagged } }), ...rest);
@@ -52,7 +58,7 @@ function addMysqlTags({ prototype }) {
     prototype[method] = function send(options, ...rest) {
       const text = typeof options === 'string' ? options : options?.sql;
       // A pool passes on a command that it has built.
-      if (typeof text !== 'string' || options.on || text.includes('/*ftest-stack '))
+      if (!needsTag(text) || options.on)
         return original.call(this, options, ...rest);
       // MySQL takes a comment after the last semicolon for another statement.
       const sql = text.replace(/[;\s]+$/, '') + tagOf(send);

@@ -8,6 +8,9 @@ import sysconfig
 
 FRAMES_MAX = 8
 
+# Statements get their tags only once this file exists.
+SWITCH = os.environ.get("FTEST_STACK_TAGS", "")
+
 LIBRARY = re.compile(r"/(site|dist)-packages/")
 # These only pass on the statements of their callers.
 PLUMBING = re.compile(
@@ -33,7 +36,7 @@ def _is_notable(file):
 
 
 def _tagged(sql):
-    if not isinstance(sql, str):
+    if not isinstance(sql, str) or not os.access(SWITCH, os.F_OK):
         return sql
     frames = [frame for frame in _frames() if _is_notable(frame[0])][:FRAMES_MAX]
     return f"{sql.rstrip().rstrip(';')} /*ftest-stack {json.dumps(frames).encode().hex()}*/"

@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest';
+import { specOptions } from '../../harness/options/spec-options.ts';
+import { plainExperiment, Trials } from './trials.ts';
+
+/** Returns the boot seed, the seed, and whether the clocks are shifted, for a recording and a confirmation. */
+async function bootsOf(nodejsStarts, boot) {
+  const specs = [];
+  const spec = { seed: 10, runtime: 'sim', trial: { source: { kind: 'scenario' } } };
+  const trials = new Trials({ spec }, async (each) => {
+    specs.push(each);
+    return { checkers: {}, cost: { nodejsStarts }, trial: { observation: { holdsReached: 1 } } };
+  });
+  await trials.record();
+  await trials.perform({ ...plainExperiment({ script: { type: 'race', holds: [] } }), isTraced: true }, boot);
+  return specs.map((each) => [specOptions(each).bootSeed, each.seed, each.trial.clockShiftMs > 0]);
+}
+
+const recording = [11, 11, true];
+
+test("a native application's confirmations branch from the boot of the first recording", async () => {
+  expect(await bootsOf({}, 'confirming')).toEqual([recording, [11, 12, true]]);
+});
+
+test('a third boot has the usual clocks, and a plain Node.js program always gets it', async () => {
+  expect(await bootsOf({}, 'third')).toEqual([recording, [12, 12, false]]);
+  expect(await bootsOf({ app1: 1 }, 'confirming')).toEqual([recording, [12, 12, false]]);
+});
