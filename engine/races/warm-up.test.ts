@@ -40,8 +40,8 @@ describe.skipIf(!canSimulate)('an application that loads lazily', () => {
     expect(await search('')).toEqual({ isWarm: true, firstReads: expect.arrayContaining(['pg_class']) });
   });
 
-  test('stays cold if it caches data that the test changes', async () => {
-    expect(await search('cache')).toMatchObject({ isWarm: false });
+  test.each(['cache', 'counter'])('stays cold if the test changes a %s in its memory', async (memory) => {
+    expect(await search(memory)).toMatchObject({ isWarm: false });
   });
 
   test('keeps its finding if the warm-up uses up a rate limit', async () => {

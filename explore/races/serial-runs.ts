@@ -29,7 +29,9 @@ import type { RecordedTest } from './recorded-test.ts';
 import { needsColdRuns, tablesOf } from './test-requests.ts';
 import { type Boot, confirms, type Run, Untestable } from './trials.ts';
 
-export type Variation = Partial<Pick<Experiment, 'copies' | 'isPatient' | 'isTraced' | 'sequenceMove' | 'probes'>> &
+export type Variation = Partial<
+  Pick<Experiment, 'copies' | 'isCold' | 'isPatient' | 'isTraced' | 'sequenceMove' | 'probes'>
+> &
   Pick<SerialScript, 'jobs' | 'waits'>;
 
 const stallMsMin = 200;
@@ -65,6 +67,8 @@ export class SerialRuns {
   /** The origin of each result of `inOrder`. */
   readonly #origins = new WeakMap<Outcome, SerialRun>();
   #approach: Approach = { setUp: [], sequenceMove: 'far' };
+  /** Whether its runs go without the test's warm-up. */
+  #isCold = false;
   #prepared: Promise<void> | undefined;
   #repeated: Promise<void> | undefined;
 
@@ -174,17 +178,11 @@ export class SerialRuns {
       background: this.#test.background,
       stallMs: Math.round(stallMsMin + 2 * Math.max(first.durationMs, second.durationMs)),
       hasFollowUps: [...first.statements, ...second.statements].some((each) => each.isAfterReply && !each.isFromWorker),
-      isCold: needsColdRuns(this.#test.requests) || this.#isFirstRequest,
+      isCold: needsColdRuns(this.#test.requests) || this.#isCold,
       ...variation,
       ...(copies && { copies }),
     };
     return this.#test.trials.perform(experiment, boot);
-  }
-
-  /** Whether it is the first writing request alone, whose runs can show a race in the application's lazy initialization. */
-  get #isFirstRequest(): boolean {
-    const { first, second } = this.#pair;
-    return first === second && first === this.#test.requests.find(({ isWriting }) => isWriting);
   }
 
   /** The serial order that shows whether the pair behaves as recorded. */
@@ -197,6 +195,7 @@ export class SerialRuns {
   async #chooseApproach(): Promise<void> {
     const { form, first, second, replay, setUps } = this.#pair;
     this.#rules = withLearnedValues(this.#rules, [first.replies, second.replies], false);
+    if (first === second && this.#test.trials.hasWarmUp) await this.#chooseWarmOrCold();
     if (await this.#leavesOutEarlierRequests()) return;
     let deviation: string | undefined;
     for (const setUp of setUps) {
@@ -213,6 +212,22 @@ export class SerialRuns {
       if (mayUseNewId(first, second, this.#test)) throw new Untestable('dependent-requests');
     }
     throw new Untestable('behaves-differently', deviation);
+  }
+
+  /**
+   * The first writing request stays cold, so that it can show a race in a lazy initialization. So does a request whose copy is refused
+   * only after the warm-up, as by a rate limiter in the application's memory.
+   */
+  async #chooseWarmOrCold(): Promise<void> {
+    const { first, replay, setUps } = this.#pair;
+    this.#isCold = first === this.#test.requests.find(({ isWriting }) => isWriting);
+    if (this.#isCold) return;
+    this.#use({ setUp: setUps[0]!, second: replay });
+    const warm = await this.inOrder(this.#usualOrder);
+    if (deviationOf(first, 1, warm) === undefined) return;
+    const cold = await this.perform({ type: 'serial', order: this.#usualOrder }, 'main', { isCold: true });
+    this.#isCold = !this.#takeSameCourse(warm, cold);
+    if (this.#isCold) this.#runs.clear();
   }
 
   /** The requests may depend on an earlier one in a way that its statements do not show, as through the application's memory. */

@@ -3,9 +3,9 @@ import { specOptions } from '../../harness/options/spec-options.ts';
 import { plainExperiment, Trials } from './trials.ts';
 
 /** Returns the boot seed, the seed, and whether the clocks are shifted, for a recording and a confirmation. */
-async function bootsOf(nodejsStarts, boot) {
+async function bootsOf(nodejsStarts, boot, kind = 'scenario') {
   const specs = [];
-  const spec = { seed: 10, runtime: 'sim', trial: { source: { kind: 'scenario' } } };
+  const spec = { seed: 10, runtime: 'sim', trial: { source: { kind } } };
   const trials = new Trials({ spec }, async (each) => {
     specs.push(each);
     return { checkers: {}, cost: { nodejsStarts }, trial: { observation: { holdsReached: 1 } } };
@@ -21,7 +21,8 @@ test("a native application's confirmations branch from the boot of the first rec
   expect(await bootsOf({}, 'confirming')).toEqual([recording, [11, 12, true]]);
 });
 
-test('a third boot has the usual clocks, and a plain Node.js program always gets it', async () => {
+test('a third boot has the usual clocks, and harvests and plain Node.js programs always get it', async () => {
   expect(await bootsOf({}, 'third')).toEqual([recording, [12, 12, false]]);
+  expect(await bootsOf({}, 'confirming', 'harvest')).toEqual([recording, [12, 12, false]]);
   expect(await bootsOf({ app1: 1 }, 'confirming')).toEqual([recording, [12, 12, false]]);
 });

@@ -124,11 +124,16 @@ export class Trials {
   constructor(test: RacedTest, run: RunSpec) {
     this.test = test;
     this.#run = run;
-    this.#otherLoadsStackTags = capabilitiesOf(test.spec.runtime).deterministic;
+    // Harvested rows have fixed times, so the clocks of `other` could make a difference disappear.
+    this.#otherLoadsStackTags = capabilitiesOf(test.spec.runtime).deterministic && this.source.kind !== 'harvest';
   }
 
   get source(): RequestSource {
     return this.test.spec.trial!.source;
+  }
+
+  get hasWarmUp(): boolean {
+    return this.#warmUp !== undefined;
   }
 
   get hasAudit(): boolean {
@@ -155,9 +160,9 @@ export class Trials {
     return reportOf(results);
   }
 
-  /** Returns new trials of the same test, in which only confirmations get the code for source lines. Real processes never get it. */
+  /** Returns new trials of the same test, in which only confirmations get the code for source lines, unless that is already so. */
   withLateStackTags(): Trials | undefined {
-    if (!capabilitiesOf(this.test.spec.runtime).deterministic) return undefined;
+    if (!this.#otherLoadsStackTags) return undefined;
     const trials = new Trials(this.test, this.#run);
     trials.#otherLoadsStackTags = false;
     return trials;
@@ -212,13 +217,8 @@ export class Trials {
 
   /** A confirmation goes without source lines if the application does not work with them. */
   async #runExperiment(experiment: Experiment, boot: Boot): Promise<Results> {
-    if (this.#warmUp !== undefined && boot === 'main' && experiment.copies === 1 && !experiment.isCold) {
-      const results = await this.#run(this.#specOf(boot, { experiment, warmUp: this.#warmUp }));
-      const { replies = [], probeResults = [] } = results.trial?.observation ?? {};
-      // A rate limiter in the application's memory has also counted the warm-up.
-      if (![...replies, ...probeResults.map(({ reply }) => reply)].some((reply) => reply?.status === 429))
-        return results;
-    }
+    if (boot === 'main' && experiment.copies === 1 && !experiment.isCold)
+      return this.#run(this.#specOf(boot, { experiment, warmUp: this.#warmUp }));
     if (!confirms(boot) || !experiment.isTraced) return this.#run(this.#specOf(boot, { experiment }));
     const attempt = (hasStackTags: boolean): Promise<Results> =>
       this.#run(this.#specOf(boot, { experiment: { ...experiment, hasStackTags } }));

@@ -5,6 +5,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
+import { differencesOf } from '../../checkers/serial/differences.ts';
 import { overlaps, resourcesOf } from '../../harness/races/access.ts';
 import type { GapCode } from '../../harness/races/gaps.ts';
 import { mayBeginJob, readsCatalog } from '../../harness/races/jobs.ts';
@@ -40,28 +41,28 @@ function canBeUndone({ trials, requests, jobs, background, directStatements, gap
 }
 
 /**
- * A warm application may omit its reads of the tables that no request writes. The statements of work after a reply are not compared,
- * because they fall into the next request or not, depending on their timing.
+ * A warm application may omit its reads of the tables that no request writes. Work after a reply falls into its own request or the
+ * next, depending on its timing, so its sites are not compared in those two.
  */
-function behavesAsCold(
-  { requests: warm }: Recording,
-  { mainRecording: { requests: cold }, strayWork }: RecordedTest,
-): boolean {
-  const all = [...cold, ...warm].flatMap(({ statements }) => statements);
+function behavesAsCold({ requests: warm }: Recording, { mainRecording, strayWork, rules }: RecordedTest): boolean {
+  const { requests: cold } = mainRecording;
+  const statementsOf = (requests: readonly RecordedRequest[]): readonly Statement[] =>
+    requests.flatMap(({ statements }) => statements);
+  const isLate = ({ isAfterReply }: Statement): boolean => isAfterReply;
+  const all = statementsOf([...cold, ...warm]);
   const { writes } = resourcesOf(all);
-  const laterSites = new Set([...strayWork, ...all.filter(({ isAfterReply }) => isAfterReply)].map(({ site }) => site));
-  const isCompared = (each: Statement): boolean =>
-    mayBeginJob(each) && !laterSites.has(each.site) && overlaps([...each.reads, ...each.writes], writes);
-  const behaviourOf = ({ reply, changes, statements }: RecordedRequest): unknown => [
-    reply.kind,
-    reply.status,
-    changes.map(outlineOf).sort(),
-    statements
-      .filter(isCompared)
-      .map(({ site }) => site)
-      .sort(),
-  ];
-  return isDeepStrictEqual(warm.map(behaviourOf), cold.map(behaviourOf));
+  const lateSites = new Set([...strayWork, ...all.filter(isLate)].map(({ site }) => site));
+  const behaviourOf = ({ reply, changes, statements }: RecordedRequest, index: number): unknown => {
+    const hasLateWork = statementsOf(cold.slice(Math.max(0, index - 1), index + 1)).some(isLate);
+    const sites = statements
+      .filter((each) => mayBeginJob(each) && overlaps([...each.reads, ...each.writes], writes))
+      .flatMap(({ site }) => (hasLateWork && lateSites.has(site) ? [] : site));
+    return [reply.kind, reply.status, changes.map(outlineOf).sort(), sites.sort()];
+  };
+  return (
+    isDeepStrictEqual(warm.map(behaviourOf), cold.map(behaviourOf)) &&
+    warm.every((request, index) => differencesOf(request, cold[index]!, rules).length === 0)
+  );
 }
 
 export async function chooseWarmUp(test: RecordedTest): Promise<void> {

@@ -9,6 +9,7 @@ const { DATABASE_URL, MEMORY } = process.env;
 const pool = new pg.Pool({ connectionString: DATABASE_URL });
 let schema;
 let cached;
+let notes = 0;
 let visits = 0;
 
 async function readSchema() {
@@ -17,11 +18,11 @@ async function readSchema() {
 
 const routes = {
   async '/notes'() {
-    await pool.query('INSERT INTO notes DEFAULT VALUES');
+    await pool.query('INSERT INTO notes (number) VALUES ($1)', [MEMORY === 'counter' ? ++notes : 0]);
     return 200;
   },
   async '/visits'() {
-    if (MEMORY === 'limit' && ++visits > 2) return 429;
+    if (MEMORY === 'limit' && ++visits > 2) return 403;
     const total = cached ?? (await pool.query('SELECT total FROM visits')).rows[0].total;
     if (MEMORY === 'cache') cached = total + 1;
     await pool.query('UPDATE visits SET total = $1', [total + 1]);
