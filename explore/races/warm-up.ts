@@ -10,6 +10,7 @@ import { overlaps, resourcesOf } from '../../harness/races/access.ts';
 import type { GapCode } from '../../harness/races/gaps.ts';
 import { mayBeginJob, readsCatalog } from '../../harness/races/jobs.ts';
 import type { RecordedRequest, Recording, Statement } from '../../harness/races/trial.ts';
+import { descriptorOf } from '../../harness/systems/databases.ts';
 import { outlineOf } from './recorded-behaviour.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import { Replays } from './replays.ts';
@@ -27,7 +28,7 @@ function wouldPay({ trials, requests }: RecordedTest): boolean {
   return trials.hasCostlyStart && requests.length <= requestsMax && catalogReads.length >= catalogReadsMin;
 }
 
-/** Whether the requests alone change data, and only in PostgreSQL. */
+/** Whether the requests alone change data, and only in databases that can undo that. */
 function canBeUndone({ trials, requests, jobs, background, directStatements, gaps }: RecordedTest): boolean {
   return (
     trials.source.kind !== 'harvest' &&
@@ -35,7 +36,8 @@ function canBeUndone({ trials, requests, jobs, background, directStatements, gap
     !gaps.all.some(({ code }) => gapsOfOtherState.includes(code)) &&
     requests.every(
       ({ exclusion, statements }) =>
-        exclusion === undefined && statements.every((each) => each.protocol === 'postgres' && !each.isFromWorker),
+        exclusion === undefined &&
+        statements.every((each) => descriptorOf(each.protocol)?.canUndoChanges && !each.isFromWorker),
     )
   );
 }

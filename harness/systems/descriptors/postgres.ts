@@ -25,6 +25,7 @@ export const postgres: DatabaseDescriptor<PostgresDatabase> = {
   systemSchemas: ['information_schema', 'pg_catalog'],
   sharesConnections: false,
   hidesUncommittedWrites: true,
+  canUndoChanges: true,
   hasUnusedFiles: true,
   urlVariable: 'DATABASE_URL',
   usualName: 'db',
