@@ -18,7 +18,7 @@ import { Replays } from './replays.ts';
 /** Every run plays the warm-up back, which costs about 10 ms for each request. */
 const requestsMax = 30;
 
-/** Requests that read the database's catalog this often are the sign of lazy loading. Other applications gain less than the playback costs. */
+/** Requests that read the database's catalog this often are the sign of lazy loading. Without it, the playback may cost more than it saves. */
 const catalogReadsMin = 20;
 
 const gapsOfOtherState: readonly GapCode[] = ['files', 'other-servers', 'omitted-data', 'unreadable-traffic', 'stream'];

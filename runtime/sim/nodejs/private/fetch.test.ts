@@ -1,6 +1,7 @@
 import { createServer } from 'node:http';
 import { expect, test } from 'vitest';
 import { simulate } from '../../hosting/simulate.ts';
+import { canBeShared } from './fetch.ts';
 
 const dispatcherKey = Symbol.for('undici.globalDispatcher.1');
 
@@ -10,7 +11,7 @@ const asClient = (work, sharesClientFetch = true) =>
     return work(world);
   });
 
-test('runs that share fetch repeat exactly, even after one has ended during a request', async () => {
+test.runIf(canBeShared)('runs that share fetch repeat exactly, even after one has ended during a request', async () => {
   const run = () =>
     asClient(async (world) => {
       const server = createServer(({ url, socket }, response) => url === '/' && response.end(`${socket.remotePort}`));
@@ -25,14 +26,14 @@ test('runs that share fetch repeat exactly, even after one has ended during a re
   expect(await asClient(() => Response, false)).not.toBe(first.type);
 });
 
-test('a change to its classes ends with the run', async () => {
+test.runIf(canBeShared)('a change to its classes ends with the run', async () => {
   await asClient(() => {
     Headers.prototype.get = () => 'changed';
   });
   expect(await asClient(() => new Headers({ a: 'b' }).get('a'))).toBe('b');
 });
 
-test('a run can replace the dispatcher, and the next gets a new copy', async () => {
+test.runIf(canBeShared)('a run can replace the dispatcher, and the next gets a new copy', async () => {
   const { message, type } = await asClient(async () => {
     globalThis[dispatcherKey] = {
       dispatch() {

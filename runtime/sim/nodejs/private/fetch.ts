@@ -23,8 +23,8 @@ const dispatcherKey = Symbol.for('undici.globalDispatcher.1');
 
 const [major, minor = 0] = (process.versions.undici ?? '').split('.').map(Number);
 
-/** Earlier releases also use the shared timers for idle connections. */
-const canBeShared = major === 7 || (major === 6 && minor >= 21);
+/** Earlier releases also use the shared timers for idle connections, and later ones do not read `dispatcherKey`. */
+export const canBeShared = major === 7 || (major === 6 && minor >= 21);
 
 interface SharedCopy {
   readonly undici: Untyped;
