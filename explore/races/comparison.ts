@@ -204,8 +204,12 @@ export class Comparison {
   async #perform(order: RaceOrder, boot: Boot, variation: Variation = {}): Promise<Run> {
     // A later failure is verified with a single probe, and the spare may lack what earlier requests have left in memory.
     const hasUsedSpare = this.usesSpare === true && boot === 'main' && variation.probes?.length !== 1;
-    const copies = hasUsedSpare ? 2 : order.copies;
-    const run = await this.#serial.perform(this.#scriptOf(order), boot, { ...variation, copies });
+    const spareRole = hasUsedSpare ? this.#pair.first.request.role : undefined;
+    const run = await this.#serial.perform(this.#scriptOf(order), boot, {
+      ...variation,
+      copies: order.copies,
+      spareRole,
+    });
     return this.#crashesRequest ? { ...run, hasUsedSpare, context: { ...run.context, delayMs: healingMs } } : run;
   }
 

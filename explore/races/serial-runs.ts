@@ -30,7 +30,7 @@ import { needsColdRuns, tablesOf } from './test-requests.ts';
 import { type Boot, confirms, type Run, Untestable } from './trials.ts';
 
 export type Variation = Partial<
-  Pick<Experiment, 'copies' | 'isCold' | 'isPatient' | 'isTraced' | 'sequenceMove' | 'probes'>
+  Pick<Experiment, 'copies' | 'isCold' | 'isPatient' | 'isTraced' | 'sequenceMove' | 'probes' | 'spareRole'>
 > &
   Pick<SerialScript, 'jobs' | 'waits'>;
 

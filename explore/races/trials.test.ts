@@ -39,6 +39,30 @@ test('an accepted warm-up precedes only the experiments with one copy in the mai
   expect(await isWarm('main')).toBe(false);
   await trials.tryWarmUp(warmUp, () => true);
   expect(await isWarm('main')).toBe(true);
-  for (const fields of [{ copies: 2 }, { isCold: true }]) expect(await isWarm('main', fields)).toBe(false);
+  for (const fields of [{ copies: 2 }, { spareRole: 'app' }, { isCold: true }])
+    expect(await isWarm('main', fields)).toBe(false);
   for (const boot of ['other', 'confirming']) expect(await isWarm(boot)).toBe(false);
+});
+
+const update = { kind: 'statement', site: 'UPDATE a', verb: 'update', writes: ['a'], request: 0, source: 'app.js:1' };
+const read = { kind: 'statement', site: 'SELECT a', verb: 'select', reads: ['a'] };
+
+test.each([
+  ['knows all senders', update, [true]],
+  ['does not know who reads other data', { ...read, reads: ['b'] }, [true]],
+  ['does not know who polls', { ...read, site: 'poll' }, [true]],
+  ['lacks a source line', { ...read, request: 1 }, [true, false]],
+  ['lacks a request', { ...read, source: 'app.js:2' }, [true, false]],
+])('a large Node.js program leaves the supervisor only if it must: the confirmation %s', async (_, step, expected) => {
+  const supervised = [];
+  const spec = { seed: 10, runtime: 'sim', trial: { source: { kind: 'scenario' } } };
+  const trials = new Trials({ spec }, async (each) => {
+    if (each.trial.experiment) supervised.push(specOptions(each).bootSupervised === true);
+    const observation = { holdsReached: 1, steps: [update, step] };
+    return { checkers: {}, cost: { nodejsStarts: { app1: 1e6 } }, trial: { observation } };
+  });
+  await trials.record();
+  const outline = { script: { type: 'race', holds: [] }, background: { sites: ['poll'] } };
+  await trials.perform({ ...plainExperiment(outline), isTraced: true }, 'confirming');
+  expect(supervised).toEqual(expected);
 });

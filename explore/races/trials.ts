@@ -12,6 +12,7 @@ import { trialBootPlanOf } from '../../harness/run/boot-plan.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import { namesAllSenders } from './known-senders.ts';
 
 /** One source of requests. */
 export interface RacedTest {
@@ -67,7 +68,7 @@ export class Untestable extends Error {
   }
 }
 
-/** Skipped time reaches code that the test does not, and that the simulator may refuse. That must not end the search. */
+/** Skipped time and a spare copy reach code that the test does not, and that may fail. That must not end the search. */
 function asUntestable(error: unknown): never {
   if (error instanceof BadInput || error instanceof RuntimeFailed)
     throw new Untestable('job-varies', error.message.split('\n')[0]);
@@ -111,9 +112,9 @@ export class Trials {
   /** Whether the application and the test have no checkpoints, and repeat all earlier requests in every run. Known after `record`. */
   repeatsEarlierRequests = false;
   readonly #run: RunSpec;
-  /** Whether runs that share a boot have Node.js programs under the supervisor. They have checkpoints there, but no source lines. */
+  /** Whether runs that share a boot have Node.js programs under the supervisor. They have checkpoints there, but fewer source lines. */
   #bootSupervised = false;
-  /** Whether `other` has the code for the source lines of native programs. */
+  /** Whether `other` has the code for the source lines of supervised programs. */
   #otherLoadsStackTags: boolean;
   /** Whether the application has a Node.js program that does not need the supervisor. */
   #hasPlainNodejs = false;
@@ -145,6 +146,11 @@ export class Trials {
     return capabilitiesOf(this.test.spec.runtime).virtualTime;
   }
 
+  /** Whether the experiments of `other` have the code for source lines in a program that its recording ran without the supervisor. */
+  get #tagsNodejsInOther(): boolean {
+    return this.#bootSupervised && this.#otherLoadsStackTags;
+  }
+
   /** The cost of this run decides whether Node.js programs get checkpoints too. */
   async record(): Promise<TrialReport & Violations> {
     const results = await this.#run(this.#specOf('other', { watchesIdle: true }));
@@ -152,7 +158,6 @@ export class Trials {
     const plan = trialBootPlanOf(results.cost, servers);
     this.#bootSupervised = plan.bootSupervised;
     this.#hasPlainNodejs = Object.keys(results.cost?.nodejsStarts ?? {}).length > 0;
-    if (plan.bootSupervised) this.#otherLoadsStackTags = false;
     this.hasCostlyStart = plan.hasCostlyStart;
     this.repeatsEarlierRequests = plan.startsInEachRun && ['scenario', 'har'].includes(this.source.kind);
     const { idle } = results.trial?.recording ?? {};
@@ -197,7 +202,7 @@ export class Trials {
       await this.#runExperiment(
         { ...experiment, isRare: boot !== 'main', isCold: experiment.isCold || confirms(boot) },
         boot,
-      ).catch(experiment.jobs && asUntestable),
+      ).catch((experiment.jobs ?? experiment.spareRole) === undefined ? undefined : asUntestable),
     );
     if (missingJob !== undefined) throw new Untestable(missingJob === 0 ? 'job-varies' : 'job-apart');
     if (observation === undefined || failure !== undefined)
@@ -215,10 +220,21 @@ export class Trials {
     return watched;
   }
 
-  /** A confirmation goes without source lines if the application does not work with them. */
+  /**
+   * A confirmation goes without stack tags if the application does not work with them. It is repeated outside the supervisor if a
+   * Node.js program would then give a better explanation.
+   */
   async #runExperiment(experiment: Experiment, boot: Boot): Promise<Results> {
-    if (boot === 'main' && experiment.copies === 1 && !experiment.isCold)
+    const hasOneCopy = experiment.copies === 1 && experiment.spareRole === undefined;
+    if (boot === 'main' && hasOneCopy && !experiment.isCold)
       return this.#run(this.#specOf(boot, { experiment, warmUp: this.#warmUp }));
+    if (boot === 'other' && this.#tagsNodejsInOther) {
+      // No recording has shown that the program works with the code for source lines.
+      const results = await this.#run(this.#specOf(boot, { experiment })).catch(() => undefined);
+      return results?.trial?.observation
+        ? results
+        : this.#run(this.#specOf(boot, { experiment, loadsStackTags: false }));
+    }
     if (!confirms(boot) || !experiment.isTraced) return this.#run(this.#specOf(boot, { experiment }));
     const attempt = (hasStackTags: boolean): Promise<Results> =>
       this.#run(this.#specOf(boot, { experiment: { ...experiment, hasStackTags } }));
@@ -226,7 +242,10 @@ export class Trials {
     const { observation } = results?.trial ?? {};
     const hasReachedHold =
       observation !== undefined && (observation.holdsReached > 0 || !('holds' in experiment.script));
-    return hasReachedHold ? results! : attempt(false);
+    if (!hasReachedHold) return attempt(false);
+    const hadSupervisedNodejs = boot === 'confirming' && this.#tagsNodejsInOther;
+    const needsPlainNodejs = hadSupervisedNodejs && !namesAllSenders(observation, experiment.background);
+    return needsPlainNodejs ? this.#runExperiment(experiment, 'third') : results!;
   }
 
   #specOf(boot: Boot, fields: Partial<Trial>): TestSpec {
@@ -234,7 +253,7 @@ export class Trials {
     const seed =
       (base.seed + (typeof boot === 'string' ? seedOffsets[boot] : seedOffsets.confirming + 1 + boot.extraSeed)) >>> 0;
     const hasStackTags = fields.experiment?.hasStackTags === true;
-    const hasLinesInOther = this.#otherLoadsStackTags && !this.#hasPlainNodejs;
+    const hasLinesInOther = this.#otherLoadsStackTags && (this.#bootSupervised || !this.#hasPlainNodejs);
     const isFromOther = boot === 'other' || (boot === 'confirming' && hasStackTags && hasLinesInOther);
     const loadsStackTags = isFromOther ? this.#otherLoadsStackTags : hasStackTags;
     const bootSeed = isFromOther ? (base.seed + seedOffsets.other) >>> 0 : seed;
@@ -253,7 +272,7 @@ export class Trials {
     const isShared = capabilitiesOf(spec.runtime).deterministic && typeof boot === 'string';
     return withOptions(spec, {
       warmUpMs: this.#warmUpMs,
-      ...(isShared && { bootSeed, bootSupervised: this.#bootSupervised && !confirms(boot) }),
+      ...(isShared && { bootSeed, bootSupervised: this.#bootSupervised && (isFromOther || !confirms(boot)) }),
     });
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The points of a trial at which it can continue from a checkpoint, apart from the one before the test. Two trials that share
- * a point also share all earlier ones. A trial makes a checkpoint at its last point, starting from the latest that has one.
+ * The points of a trial at which it can continue from a checkpoint, apart from the one before the test. Two trials share a
+ * checkpoint if their points up to it are the same. A trial makes a checkpoint at its last point, starting from the latest that has one.
  */
 
 import { isWarm, warmPosition } from '../harvest/case-positions.ts';
@@ -29,8 +29,12 @@ function earlierPointsOf([unsafe, safe]: Position): readonly TrialCheckpoint[] {
   }));
 }
 
+const pointsAfterSpareOf = ({ experiment }: Trial): readonly TrialCheckpoint[] =>
+  experiment?.spareRole === undefined ? [] : [{ name: `after the spare of ${experiment.spareRole}`, isCommon: true }];
+
 export const checkpointsOf = (trial: Trial): readonly TrialCheckpoint[] => [
   ...(trial.warmUp === undefined ? [] : [{ name: 'after the warm-up', isCommon: true }]),
+  ...pointsAfterSpareOf(trial),
   ...pointsInTestOf(trial),
 ];
 

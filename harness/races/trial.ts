@@ -149,8 +149,10 @@ export interface Experiment {
   readonly fault?: JobFault | undefined;
   readonly sequenceMove: SequenceMove;
   readonly script: Script;
-  /** With two, each request goes to its own copy. A crashed copy then stays down if the other can take the retry. */
+  /** With two, each request goes to its own copy. */
   readonly copies: 1 | 2;
+  /** The role that has a spare copy from before the test. A crashed node then stays down if the spare can take the retry. */
+  readonly spareRole?: string | undefined;
   /** The tables that the two requests changed in the recording. */
   readonly writtenTables: readonly WrittenTable[];
   readonly background: Background;
@@ -236,6 +238,8 @@ export interface Recording extends Pick<DataRules, 'idColumns'> {
   readonly sourceGaps?: readonly RaceGap[];
   /** The number of statements that the test sent to a database itself. */
   readonly directStatements: number;
+  /** The data that those statements write. */
+  readonly directWrites: Access['writes'];
   /** Further requests that the source knows, but has not sent. */
   readonly readers: readonly ReadingRequest[];
   /** The parts of the databases that are not compared. */
@@ -281,6 +285,11 @@ export interface Observation extends Outcome {
   /** Set if background work was still going on when the data was read. */
   readonly isUnfinished?: boolean;
   readonly interruption?: JobInterruption | undefined;
+  /**
+   * The statements of the spare copy's start. Absent if that was part of the cluster's boot, or if a restart may use more than they
+   * show: a file that the start has written, or the tables behind a view or a function.
+   */
+  readonly spareStart?: readonly Statement[] | undefined;
 }
 
 export interface TrialReport {

@@ -53,7 +53,7 @@ export function bootPlanOf(cost: RunCost | undefined): BootPlan | undefined {
 }
 
 /**
- * A trial without a checkpoint also repeats the test's earlier requests, and only its confirmations need source lines. The supervisor
+ * A trial without a checkpoint also repeats the test's earlier requests, and its confirmations can get source lines from stack tags. The supervisor
  * therefore pays much sooner. The size of the code counts too, because a bundle is a single file.
  */
 const trialNodejsMin = { start: 6000, sourceBytes: 4 * 2 ** 20 };

@@ -1,7 +1,7 @@
 /** A node across its incarnations. Its program is restarted in the same sandbox, in its pod's network. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NodeNotReady } from '../../harness/diagnostics/failures.ts';
+import { NodeNotReady, RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { LogTail } from '../../harness/diagnostics/log-tail.ts';
 import type { ScenarioCounts } from '../../harness/results/activity.ts';
 import type { Announce } from '../../harness/run/interfaces.ts';
@@ -31,6 +31,16 @@ export interface ClusterCallbacks {
   /** Called if the run cannot continue. */
   fail(error: Error): void;
 }
+
+/** Returns the callbacks of a node that is not a member of the cluster. Its exit is an error instead of a verdict. */
+export const auxiliaryCallbacksOf = (name: string, cluster: ClusterCallbacks): ClusterCallbacks => ({
+  isDamaged: () => false,
+  changed() {},
+  log: (node, line) => cluster.log(node, line),
+  fail: (error) => cluster.fail(error),
+  crashed: ({ logTailText: logTail }, code) =>
+    cluster.fail(new RuntimeFailed(`${name} exited with code ${code}. ${logTail}`)),
+});
 
 export interface NodeOptions {
   readonly id: string;

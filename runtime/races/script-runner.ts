@@ -363,16 +363,15 @@ export class ScriptRunner {
 
   /** The caller is assumed not to have received the first reply, even if there was one. */
   async #crashAndRetry(hold: HoldPoint | undefined): Promise<void> {
-    const { isPatient, background, copies } = this.#experiment;
+    const { isPatient, background, spareRole } = this.#experiment;
     const call = this.#send(0);
     const filesOf = (node: string): string => versionOfFiles(this.#setting.scope.fileVersionsOf?.(node));
-    const filesBefore = copies === 2 && filesOf(call.node);
+    const filesBefore = spareRole !== undefined && filesOf(call.node);
     await this.#watch.beforeWorkers(() => this.#holdAt(call, hold, this.#finished(call)));
     if (call.held === undefined) return;
     const { from } = call.held.statement;
-    const hasCopy = from === call.node && from !== this.#application.nodeFor(this.#requests[1]!, copies - 1).node;
     // A spare copy would not see a file that the crash leaves, such as a lock.
-    const hasSpare = hasCopy && filesOf(from) === filesBefore;
+    const hasSpare = spareRole !== undefined && from === call.node && filesOf(from) === filesBefore;
     await this.#restart(from, call.held, hasSpare);
     await call.replied;
     const retry = (): Promise<Reply> => this.#watch.beforeWorkers(() => this.#send(1, 0).replied);

@@ -5,7 +5,6 @@
  * the run fails with an error instead of a verdict on the system.
  */
 
-import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { Test } from '../../harness/spec/resolved-test.ts';
 import type {
   BalancedPort,
@@ -17,7 +16,7 @@ import type {
 import { balancedPortsOf, haproxyId } from '../../harness/systems/haproxy.ts';
 import { clientNodesOf } from '../../harness/systems/roles.ts';
 import { type TlsFiles, tlsFilesBeside } from '../../harness/systems/tls.ts';
-import type { ClusterCallbacks } from '../pods/node.ts';
+import { auxiliaryCallbacksOf, type ClusterCallbacks } from '../pods/node.ts';
 import type { Pod } from '../pods/pod.ts';
 import { type Certificates, credentialFilesOf } from './certificates.ts';
 import { SystemNode, type SystemSandbox } from './system-node.ts';
@@ -52,20 +51,11 @@ export async function makeHaproxy(options: HaproxyOptions): Promise<SystemNode> 
   const node = new SystemNode(
     { clientPorts: haproxyPorts(system) },
     { id: haproxyId, role: undefined, pod, restarts: false, ...(tls && { tls }), ...sandbox },
-    haproxyCallbacks(callbacks),
+    auxiliaryCallbacksOf('HAProxy', callbacks),
   );
   await node.create();
   return node;
 }
-
-const haproxyCallbacks = (cluster: ClusterCallbacks): ClusterCallbacks => ({
-  isDamaged: () => false,
-  changed() {},
-  log: (node, line) => cluster.log(node, line),
-  fail: (error) => cluster.fail(error),
-  crashed: ({ logTailText: logTail }, code) =>
-    cluster.fail(new RuntimeFailed(`HAProxy exited with code ${code}. ${logTail}`)),
-});
 
 const configuration = '/conf/haproxy.cfg';
 

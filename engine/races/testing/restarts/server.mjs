@@ -9,7 +9,11 @@ await import(process.env.BUNDLE);
 
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 const add = async (table) => (await pool.query(`INSERT INTO ${table} VALUES ('a') ON CONFLICT DO NOTHING`)).rowCount;
-const hadOrder = (await pool.query('SELECT FROM orders')).rowCount > 0;
+const marker = '/tmp/running';
+// With the marker, only a start after a crash looks at the orders.
+const recovers = process.env.START === 'orders' || existsSync(marker);
+if (process.env.START === 'marker') writeFileSync(marker, '');
+const hadOrder = recovers && (await pool.query('SELECT FROM orders')).rowCount > 0;
 const lock = '/tmp/import.lock';
 
 const routes = {

@@ -35,8 +35,10 @@ function keysOf({ test, journal }: Session, points: readonly TrialCheckpoint[]):
   const harvest = spec.trial?.source.kind === 'harvest' && spec.trial.source.folder;
   const trial = [spec.trial?.testSeed, harvest, spec.trial?.loadsStackTags === true];
   const first = [bootSeed, system, scenario, journal.programSteps !== undefined, trial];
-  const ofTest = digestOf([first, spec.trial?.source, specOptions(spec).test, spec.trial?.warmUp !== undefined]);
-  return [digestOf(first), ...points.map(({ name }) => digestOf([ofTest, name]))];
+  const ofTest = digestOf([spec.trial?.source, specOptions(spec).test]);
+  const keys = [digestOf(first)];
+  for (const { name } of points) keys.push(digestOf([keys.at(-1), ofTest, name]));
+  return keys;
 }
 
 /** Repeats `attempt` until it does not throw a BootAgain. */
