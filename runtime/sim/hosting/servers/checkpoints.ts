@@ -2,10 +2,11 @@
 
 import { createHash, randomUUID } from 'node:crypto';
 import { isSupervised, specOptions } from '../../../../harness/options/spec-options.ts';
+import type { Trial } from '../../../../harness/races/trial.ts';
 import { checkpointsOf, type TrialCheckpoint } from '../../../../harness/races/trial-checkpoints.ts';
 import type { Execution, Session } from '../../../../harness/run/interfaces.ts';
 import { needsDiskModel } from '../../../disk/node-disk.ts';
-import { Checkpoint, keptChainsMax } from '../../linux/checkpoint/checkpoint.ts';
+import { Checkpoint, chainLimitsOf } from '../../linux/checkpoint/checkpoint.ts';
 import { BootAgain, routeAlong, SharedBoot } from '../../linux/checkpoint/shared-boot.ts';
 
 /** The number of boots with different inputs that one key may have. */
@@ -13,6 +14,9 @@ const variantsMax = 4;
 
 /** A chain needs up to three attempts, one more if a machine is refused, and one for each variant. */
 const chainAttemptsMax = 4 + variantsMax;
+
+/** A harvest fills any limit, and the checkpoint of one of its cases is quickly made again. */
+const keptBytesOf = ({ source }: Trial): number => (source.kind === 'harvest' ? 3 : 4) * 2 ** 30;
 
 const digestOf = (value: unknown): string => createHash('sha1').update(JSON.stringify(value)).digest('hex');
 
@@ -51,7 +55,7 @@ export async function fromCheckpoint(
   const points = test.spec.trial === undefined ? [] : checkpointsOf(test.spec.trial);
   const keys = keysOf(session, points);
   const commonIndex = points.findLastIndex(({ isCommon }) => isCommon) + 1;
-  const limits = test.spec.trial && keptChainsMax;
+  const limits = test.spec.trial && chainLimitsOf(keptBytesOf(test.spec.trial));
   const refusals = new Map<string, string>();
   for (let variant = 0, attempts = 0; ; attempts++) {
     const isShared = variant < variantsMax;

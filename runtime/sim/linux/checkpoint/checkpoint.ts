@@ -24,11 +24,13 @@ import type { Recording } from './tape.ts';
 /** Before a checkpoint is made, the least recently used ones are removed until the rest is within these limits. */
 const keptMax = { count: 8, bytes: 2 * 2 ** 30 };
 
-/** The limits for a search that returns to many points of one boot. */
-export const keptChainsMax = {
+const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
+
+/** Returns the limits for a search that returns to many points of one boot. */
+export const chainLimitsOf = (bytesMax: number): typeof keptMax => ({
   count: 200,
-  bytes: Math.min(4 * 2 ** 30, Math.min(totalmem(), process.constrainedMemory() || Infinity) / 4),
-};
+  bytes: Math.min(bytesMax, memoryBytes / 4),
+});
 
 const pollMs = 25;
 
