@@ -91,8 +91,8 @@ export const gapKinds = {
     remedy: 'Add a test that sends them directly after each other.',
   },
   'dependent-requests': {
-    reason: 'the second request of these pairs needs a value from the reply to the first',
-    remedy: 'To race them, send the first request once more before the second.',
+    reason: 'one request of each of these pairs needs a value from the reply to the other',
+    remedy: 'To race them, send the earlier request once more before the later.',
   },
   'background-work': {
     reason: 'the background work of these nodes was neither held nor crashed',
