@@ -15,6 +15,7 @@ import { bundleClient, bundlePlayground } from './browser-bundle.js';
 import { buildHashOf } from './build-hash.js';
 import { declareTypes } from './declarations.js';
 import { billOfMaterials, licencesOf } from './licences.js';
+import { withoutRepeatedImports } from './repeated-imports.js';
 import { packSupervisor, supervisorSources } from './supervisor.js';
 import { bundleDocker, dockerPackages, requiredBuiltins } from './third-party.js';
 
@@ -143,7 +144,7 @@ async function bundle(entryPoints) {
     write: false,
   });
   inputs.push(...Object.keys(metafile.inputs));
-  for (const { path, text } of outputFiles) {
+  for (const [path, text] of withoutRepeatedImports(new Map(outputFiles.map((file) => [file.path, file.text])))) {
     const up = relative(dirname(path), dist).replaceAll(sep, '/') || '.';
     outputs.set(path, (hash) => withHash(text.replaceAll(distMark, `${up}/`), hash));
   }

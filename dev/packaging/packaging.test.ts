@@ -68,3 +68,16 @@ test('no bundled CommonJS package is imported dynamically, because its chunk wou
     .map((name) => readFileSync(new URL(name, chunks), 'utf8'));
   expect(texts.filter((text) => /^export default require_\w+\(\);$/m.test(text))).toEqual([]);
 });
+
+test('a simulator thread starts without loading an installed package', () => {
+  const files = new Set([join(import.meta.dirname, '../../dist/engine/simulator/worker.js')]);
+  const packages = [];
+  for (const file of files) {
+    for (const [, name] of readFileSync(file, 'utf8').matchAll(/^(?:import|import .* from|\} from) "(.+)";$/gm)) {
+      if (name.startsWith('.')) files.add(join(dirname(file), name));
+      else if (!name.startsWith('node:')) packages.push(name);
+    }
+  }
+  expect(files.size).toBeGreaterThan(1);
+  expect(packages).toEqual([]);
+});

@@ -20,7 +20,7 @@ import type { Outcome, ServiceOp } from '../../node-contract/service.ts';
 import { addressVariablesOf, type NamedNode } from '../cluster/addresses.ts';
 import type { Ended } from '../os/node-process.ts';
 import { Reaper } from '../os/reaper.ts';
-import { type StartClient, startHere } from '../os/start-client.ts';
+import type { StartClient } from '../os/start-client.ts';
 import { outcomeOf } from './system-answers.ts';
 
 /** The name of the log that receives the stderr of all clients. */
@@ -62,7 +62,7 @@ export class ClientCommand {
   #failingSinceMs: number | undefined;
 
   /** Returns undefined if the test has no `--client`. `log` receives the lines of stderr. */
-  static of(test: Test, log: (line: string) => void, startProcess = startHere): ClientCommand | undefined {
+  static of(test: Test, log: (line: string) => void, startProcess: StartClient): ClientCommand | undefined {
     const { client } = specOptions(test.spec);
     return client === undefined ? undefined : new ClientCommand(client, test, log, startProcess);
   }

@@ -44,7 +44,7 @@ import { Holds } from '../holds/holds.ts';
 import { settleAll, unlessAborted } from '../interruption.ts';
 import type { MembershipFault } from '../operator.ts';
 import type { Attach } from '../os/shell.ts';
-import { type StartClient, startHere } from '../os/start-client.ts';
+import type { StartClient } from '../os/start-client.ts';
 import type { ClusterParts, Hosting, Proxies } from '../pods/hosting.ts';
 import { auxiliaryCallbacksOf, type ClusterCallbacks, type PodNode } from '../pods/node.ts';
 import type { Pod } from '../pods/pod.ts';
@@ -83,8 +83,8 @@ export interface SystemMaker {
   proxyIn(id: string): Attach;
   /** Replaces the proxies in the pods, if the runtime's network already forwards every connection. */
   readonly proxies?: Proxies | undefined;
-  /** Replaces the start of a `--client` process on this machine. */
-  readonly startClient?: StartClient;
+  /** Starts the process of `--client` or `--test`. */
+  readonly startClient: StartClient;
   /** Replaces the scope of a scenario in real time. */
   readonly scenarioScope?: ScenarioScope;
   /** Replaces the direct call to openssl. */
@@ -392,7 +392,7 @@ export class SystemNodes implements Hosting {
     const { roles, spec } = this.#test;
     const id = roles?.find(({ hasClients }) => hasClients)?.nodes[0] ?? this.#nodes[0]?.id ?? '';
     const inherited = capabilitiesOf(spec.runtime).virtualTime ? {} : process.env;
-    return withSharedSecrets(this.#maker.startClient ?? startHere, this.#environments.get(id) ?? {}, inherited);
+    return withSharedSecrets(this.#maker.startClient, this.#environments.get(id) ?? {}, inherited);
   }
 
   faultBegins(fault: Fault): void {

@@ -110,7 +110,13 @@ class DockerStackNodes extends StackNodes {
       startsOf: (id) => sandboxes.get(id)!.starts,
       describeBlocked: (ids) => stack.fence.describeBlocked(ids),
     };
-    super(system, test, { sandboxOf, proxyIn: (id) => containers.proxyIn(id) }, host, interrupt);
+    super(
+      system,
+      test,
+      { sandboxOf, proxyIn: (id) => containers.proxyIn(id), startClient: containers.startClient },
+      host,
+      interrupt,
+    );
     this.#stack = stack;
     this.#containers = containers;
     this.#sandboxes = sandboxes;

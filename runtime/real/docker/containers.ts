@@ -7,6 +7,7 @@ import type { ContainerPlan, ImageSource } from '../../../harness/systems/contai
 import { unlessAborted } from '../../interruption.ts';
 import { type Labels, runLabel } from '../../os/labels.ts';
 import type { Attach } from '../../os/shell.ts';
+import { startHere } from '../../os/start-client.ts';
 import type { PodMaker, PodSpec } from '../../pods/pod.ts';
 import type { Sandbox } from '../../pods/sandbox.ts';
 import { listenersIn } from '../../pods/sockets.ts';
@@ -42,6 +43,7 @@ export interface ContainersOptions {
 }
 
 export class Containers implements PodMaker, SystemMaker {
+  readonly startClient = startHere;
   readonly #options: ContainersOptions;
   readonly #pods = new Map<string, ContainerPod>();
   readonly #images = new Map<string, Promise<PreparedImage>>();

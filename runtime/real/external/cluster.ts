@@ -15,6 +15,7 @@ import type { Observer } from '../../cluster/observer.ts';
 import { nodeIn, primariesIn, stateIn } from '../../cluster/real-nodes.ts';
 import { settle, settledOf } from '../../cluster/settle.ts';
 import { settleAll } from '../../interruption.ts';
+import { startHere } from '../../os/start-client.ts';
 import { acceptsConnections } from '../../servers/accepts-connections.ts';
 import { ClientCommand, clientLog } from '../../servers/client-command.ts';
 import { type PerClientSetting, SystemClients } from '../../servers/system-clients.ts';
@@ -79,7 +80,7 @@ export class ExistingCluster implements ClusterView {
     this.#nodes = new Map(cluster.nodes.map((endpoint) => [endpoint.node, new Node(endpoint, faults)]));
     this.#reach = reachAmong(cluster.nodes);
     this.#settled = settledOf(cluster, cluster.nodes, targetOptions);
-    this.#command = ClientCommand.of(test, (line) => observer.log(clientLog, line));
+    this.#command = ClientCommand.of(test, (line) => observer.log(clientLog, line), startHere);
     this.#clients = new SystemClients({
       name: cluster.name,
       service: service.name,

@@ -18,6 +18,7 @@ import { unprivilegedUser } from '../../../harness/systems/databases.ts';
 import { readTree, writeTree } from '../../disk/file-tree.ts';
 import { checkPrograms, fingerprintOf } from '../../installed.ts';
 import type { Reaper } from '../../os/reaper.ts';
+import { startHere } from '../../os/start-client.ts';
 import type { Pod, PodMaker, PodSpec } from '../../pods/pod.ts';
 import type { Sandbox } from '../../pods/sandbox.ts';
 import { type Execute, fillVolumes } from '../../servers/initial-data.ts';
@@ -55,6 +56,7 @@ export interface LoopbackMachineOptions {
 }
 
 export class LoopbackMachine implements PodMaker, SystemMaker {
+  readonly startClient = startHere;
   readonly #options: LoopbackMachineOptions;
   readonly #sandboxes = new Map<string, LoopbackSandbox[]>();
   readonly #followers: LoopbackSandbox[] = [];

@@ -9,6 +9,7 @@ import { type Labels, runLabel } from '../../os/labels.ts';
 import { startProgram } from '../../os/program.ts';
 import { type Command, runAsRoot } from '../../os/root.ts';
 import type { Attach } from '../../os/shell.ts';
+import { startHere } from '../../os/start-client.ts';
 import type { Pod, PodMaker, PodSpec } from '../../pods/pod.ts';
 import type { Sandbox } from '../../pods/sandbox.ts';
 import { proxyGroupId } from '../../servers/delay-proxies.ts';
@@ -52,6 +53,7 @@ export interface ProcessesOptions {
 }
 
 export class Processes implements PodMaker, SystemMaker {
+  readonly startClient = startHere;
   readonly #options: ProcessesOptions;
   readonly #run: string;
   readonly #folder: string;
