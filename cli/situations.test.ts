@@ -16,7 +16,8 @@ def save(path, mode, text):
     with open(path, mode) as output:
         output.write(text)
         output.flush()
-        os.fsync(output.fileno())
+        if mode == 'w' or sys.argv[1] != 'unsynced':
+            os.fsync(output.fileno())
 if not os.path.exists(file):
     print('created an empty store', flush=True)
     save(file, 'w', '')
@@ -55,11 +56,11 @@ const set = ({ endpoint }) => ({
 });
 const release = (name) => defineTarget({
   name, defaultWorkload: 'set', sizes: [1], clientPorts: [80], peerPorts: [81], clients: { set },
-  guarantees: [{ property: 'set', under: ['kill', 'operate'] }],
+  guarantees: [{ property: 'set', under: ['kill', 'operate', ...(name === 'unsynced' ? ['lose-unfsynced'] : [])] }],
   operations: [{ name: 'compact', summary: 'Rewrites the file.', run: (endpoint, signal) => call(endpoint, 'compact', signal) }],
   plan: ({ folder }) => ({ command: ['/usr/bin/python3', '-S', 'server.py', name], environment: { DATA: folder }, volumes: [folder] }),
 });
-export default defineConfig({ targets: [release('faulty'), release('fixed')] });`,
+export default defineConfig({ targets: ['faulty', 'unsynced', 'fixed'].map(release) });`,
 );
 
 const explore = (target, ...options) =>
@@ -78,7 +79,7 @@ test('a search crashes an operation between two system calls, and confirms that 
     /Before the crash, n1 logged:\n {2}compacting the store\n/,
     /Compared with \d similar runs that pass, only the failing run logs:\n {2}\S+ s n1: created an empty store\n/,
   ];
-  expect(stdout).toMatch(new RegExp(explanation.map(({ source }) => source).join('')));
+  expect(stdout.replace(/^ {2}/gm, '')).toMatch(new RegExp(explanation.map(({ source }) => source).join('')));
   expect(stdout).toMatch(
     /The runs reached [23] of 3 situations:\n {2}operation compact +crashed at [1-9] of \d file op/,
   );
@@ -87,6 +88,18 @@ test('a search crashes an operation between two system calls, and confirms that 
   expect(readFileSync(join(cwd, report), 'utf8')).toMatch(/<h3>Experiments<\/h3>.*Cause: n1 is killed/);
   const [, command] = /^ {2}reproduce .*? faulty (.*)$/m.exec(stdout);
   expect((await ftestHere(['faulty', ...command.split(' '), '--no-report'], { cwd })).code).toBe(1);
+});
+
+test('a lost write is traced to the missing sync', async () => {
+  writeFileSync(join(cwd, 'power.yaml'), 'ftest-schedule: 1\nfaults:\n  - at 0.9 s lose-unfsynced n1\n');
+  const run = 'unsynced --runtime sim --schedule power.yaml --time-limit 1 --rate 5 --seed 1 --no-report';
+  expect(await ftestHere(run.split(' '), { cwd })).toMatchObject({ code: 1 });
+  const { stdout, stderr, code } = await ftestHere(['shrink', 'store/latest', '--for', '0.001', '--no-report'], {
+    cwd,
+  });
+  expect(code, stderr).toBe(1);
+  expect(stdout).toMatch(/Cause: the power failure of n1 .*no sync.*\n.* n1: write \S+\/items: ,\d+\n/);
+  expect(stdout).toMatch(/already been acknowledged:\n.* n1: add \d+\n {2}Confirmed: the run passes if/);
 });
 
 test.runIf(isThorough)('the fixed release survives those crashes', async () => {

@@ -280,6 +280,19 @@ export const entries: readonly Entry[] = [
     onFixed: noFix,
   },
   {
+    name: 'zookeeper-stale-epoch',
+    kind: 'unreported',
+    title: 'ZooKeeper: a follower cannot start after a kill during its catch-up',
+    about: `A follower logs the writes that it has missed before it stores their epoch. If it is killed in between, every later start
+      ends with "The current epoch, 1, is older than the last zxid". \`explore\` found this in the simulator, without hints.
+      [ZOOKEEPER-2354](https://github.com/apache/zookeeper/pull/1109) reports an inconsistent epoch after a catch-up by snapshot, whereas
+      this one is by log. The order of the two writes is the fix of \`zookeeper-4643\`. ZooKeeper's JIRA was not searched for a report.`,
+    command: 'zookeeper --runtime namespace --schedule docs/examples/zookeeper-stale-epoch.yaml --seed 1',
+    affected: maven('zookeeper', '3.9.6'),
+    onAffected: 'found in 1 of 1 runs, which took 60 s. The same schedule was valid on 3.9.1.',
+    onFixed: noFix,
+  },
+  {
     name: 'nats-divergence',
     kind: 'unreported',
     title: 'NATS: replicas diverge',

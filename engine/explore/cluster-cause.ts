@@ -3,15 +3,23 @@
 import { findCrashWindow } from '../../explore/causes/crash-window-search.ts';
 import type { Repeat, SteppedRun } from '../../explore/causes/experiments.ts';
 import { compareLogs } from '../../explore/causes/passing-neighbours.ts';
+import { recentWorkOf } from '../../explore/causes/recent-work.ts';
+import { type AcknowledgedOp, findUnsyncedWrites } from '../../explore/causes/unsynced-writes-search.ts';
+import { logEventOf } from '../../explore/causes/unusual-logs.ts';
 import { entriesOf } from '../../explore/search/site-schedules.ts';
 import { isSameViolation, type Violation, violationOf } from '../../explore/search/violation.ts';
-import type { ProgramStep } from '../../harness/recording/program-steps.ts';
+import type { NodeEvent } from '../../harness/causes/node-event.ts';
+import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { unrecorded } from '../../harness/run/memory-journal.ts';
 import { faultOpsOf } from '../../harness/spec/fault.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import { hasOnlyNativeNodes } from '../../reports/explain/cluster-cause-text.ts';
+import { describeSpan, spansOf } from '../../reports/explain/spans.ts';
 import { performUnwatched, type TestedRun } from '../runs/perform.ts';
+
+const lastLogsMax = 10;
+const opLengthMax = 60;
 
 const steppedRunOf = ({ history }: TestedRun, steps: readonly ProgramStep[]): SteppedRun => ({
   steps,
@@ -27,7 +35,26 @@ function passes({ valid, checkers, skippedChecks = [] }: Results, { checker }: V
   return valid !== false && checkers[checker]?.valid === true && checkers.run === undefined && !skipsMore;
 }
 
-/** Adds the window of its crash and a comparison of logs to a failed run. Aborting ends the experiments. */
+const acknowledgedOpsOf = ({ results, history }: TestedRun): readonly AcknowledgedOp[] =>
+  spansOf(history, results.headline?.ops ?? []).flatMap((span) => {
+    const { f, type, node, startNs, endNs } = span;
+    if (f === 'read' || type !== 'ok' || node === undefined || endNs === undefined) return [];
+    return { node, invokedNs: startNs, atNs: endNs, text: shortened(describeSpan(span), opLengthMax) };
+  });
+
+/** Returns the lines that show the work of the violation's node since the first fault. */
+function logsBefore(
+  { results: { headline }, history }: TestedRun,
+  { steps, faults: [firstFault] }: SteppedRun,
+): readonly NodeEvent[] {
+  const lastOp = spansOf(history, headline?.ops ?? []).at(-1);
+  const [node = lastOp?.node, ...others] = headline?.nodes ?? [];
+  const toNs = headline?.window?.toNs;
+  if (node === undefined || others.length > 0 || toNs === undefined || firstFault === undefined) return [];
+  return recentWorkOf(steps, { node, fromNs: firstFault.at, toNs }, lastLogsMax).map(logEventOf);
+}
+
+/** Adds the results of experiments, and the log lines that matter, to a failed run. Aborting ends the experiments. */
 export async function withClusterCause(
   outcome: TestedRun,
   recorded: readonly ProgramStep[],
@@ -56,13 +83,18 @@ export async function withClusterCause(
     return { ...stepped, hasPassed, hasFailed: isSameViolation(violation, violationOf(run.results)) };
   };
   const failing = steppedRunOf(outcome, recorded);
+  const isNative = hasOnlyNativeNodes(results);
   const crashWindow = await findCrashWindow(spec, failing, repeat);
+  const withMovedCrash = [...passing];
+  const unsyncedWrites = isNative && (await findUnsyncedWrites(spec, failing, acknowledgedOpsOf(outcome), repeat));
   const logComparison =
-    crashWindow !== undefined || hasOnlyNativeNodes(results)
-      ? await compareLogs(spec, failing, passing, repeat)
-      : undefined;
-  return {
-    ...outcome,
-    results: { ...results, ...(crashWindow && { crashWindow }), ...(logComparison && { logComparison }) },
+    (crashWindow || (isNative && !unsyncedWrites)) && (await compareLogs(spec, failing, withMovedCrash, repeat));
+  const logsBeforeViolation = isNative && !crashWindow && !unsyncedWrites ? logsBefore(outcome, failing) : [];
+  const explanation = {
+    ...(crashWindow && { crashWindow }),
+    ...(unsyncedWrites && { unsyncedWrites }),
+    ...(logComparison && { logComparison }),
+    ...(logsBeforeViolation.length > 0 && { logsBeforeViolation }),
   };
+  return { ...outcome, results: { ...results, ...explanation } };
 }

@@ -12,7 +12,8 @@ import { isFaultOp } from '../../harness/spec/fault.ts';
 import { displayText, plural } from '../../history/display.ts';
 import { renderApplicationSummary } from '../../reports/application/application-terminal.ts';
 import { isApplicationRun } from '../../reports/application/run-text.ts';
-import { describeClusterCause, hasOnlyNativeNodes } from '../../reports/explain/cluster-cause-text.ts';
+import { describeClusterCause, hasClusterCause, hasOnlyNativeNodes } from '../../reports/explain/cluster-cause-text.ts';
+import { renderClusterSummary } from '../../reports/terminal/cluster-summary.ts';
 import type { Terminal } from '../../reports/terminal/summary-writer.ts';
 import { renderSummary } from '../../reports/terminal/terminal.ts';
 import type { TestedRun } from '../runs/perform.ts';
@@ -44,30 +45,33 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
       ? []
       : [`  inspect   ${asTyped(`ftest playground ${schedule}`)}`]),
   ];
+  const conclusions = [
+    ...describeHalfOpen(outcome?.results.halfOpenConnections),
+    ...causeOf(small),
+    ...diskModelNeeded(small),
+    ...missingSourceLines(small),
+  ];
+  if (outcome && spec.schedule && hasOnlyNativeNodes(outcome.results) && hasClusterCause(outcome.results)) {
+    const remarks = [...conclusions, ...ruleOf(outcome.results)];
+    const screen = renderClusterSummary(asShown(outcome, schedule, hasCommands), terminal, remarks);
+    return [...(hasCommands ? commands : []), '', screen].join('\n');
+  }
   const { trace = [], states = [] } = explanation ?? {};
   const events = [
     ...(trace.length === 0 ? ['The violation needs no ops and no faults.'] : trace),
     ...(outcome === undefined ? [`Then the run ends in an error: ${displayText(violation.reason)}`] : []),
   ];
-  const cause = describeClusterCause(outcome?.results ?? {});
-  // The summary names the file that has the trace.
-  const { crashWindow, logComparison } = outcome?.results ?? {};
-  const isExplained = crashWindow !== undefined || (logComparison?.lines.length ?? 0) > 0;
-  const hasTrace = !isExplained || !hasOnlyNativeNodes(outcome!.results);
   const traceLines = [
-    hasTrace ? 'Trace:' : 'Faults:',
-    ...(hasTrace ? events : spec.schedule!.faults.map(displayText)).map((sentence) => `  ${sentence}`),
-    ...cause,
-    ...describeHalfOpen(outcome?.results.halfOpenConnections),
-    ...causeOf(small),
-    ...diskModelNeeded(small),
-    ...missingSourceLines(small),
+    'Trace:',
+    ...events.map((sentence) => `  ${sentence}`),
+    ...describeClusterCause(outcome?.results ?? {}),
+    ...conclusions,
     ...(states.length === 0 ? [] : ['', ...states]),
   ];
   const summary =
     outcome === undefined
       ? ['']
-      : [...ruleOf(outcome.results), '', summaryOf(outcome, schedule, terminal, hasCommands)];
+      : [...ruleOf(outcome.results), '', renderSummary(asShown(outcome, schedule, hasCommands), terminal)];
   return [...(hasCommands ? commands : []), '', ...traceLines, ...summary].join('\n');
 }
 
@@ -148,15 +152,15 @@ function describeRealFinding(
     ...diskModelNeeded(small),
     ...(outcome?.spec.schedule?.file === schedule ? [] : ['This is the original run:']),
     '',
-    summaryOf(outcome!, schedule, terminal, hasCommands),
+    renderSummary(asShown(outcome!, schedule, hasCommands), terminal),
   ].join('\n');
 }
 
 /** Omits warnings about low coverage, which every shrunk run has. */
-function summaryOf(outcome: TestedRun, schedule: string, terminal: Terminal, hasCommands: boolean): string {
+function asShown(outcome: TestedRun, schedule: string, hasCommands: boolean): TestedRun {
   const { results } = outcome;
   const reproduce = hasCommands ? results.reproduce : `run({ target, schedule: ${JSON.stringify(schedule)} })`;
-  return renderSummary({ ...outcome, results: { ...results, reproduce, warnings: [] } }, terminal);
+  return { ...outcome, results: { ...results, reproduce, warnings: [] } };
 }
 
 /**

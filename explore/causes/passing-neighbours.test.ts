@@ -35,3 +35,18 @@ test('known passing runs make further ones unnecessary', async () => {
   const comparison = await compareLogs(spec, failing, [runWith('reading the old log')], () => expect.unreachable());
   expect(comparison).toMatchObject({ passingRuns: 1, lines: [{ text: 'dropping a torn entry' }] });
 });
+
+test('removals that no passing run has are listed once, renames first if there are too many', async () => {
+  const files = (...texts) => texts.map((text, i) => ({ kind: 'file', from: 'n1', sentNs: 2e9 + i, text }));
+  const steps = files(
+    'unlink /log.1',
+    'fsync /a',
+    'unlink /a',
+    'unlink /a',
+    'unlink /b',
+    'unlink /c',
+    'rename /d to /e',
+  );
+  const { fileOperations } = await compareLogs(spec, { ...failing, steps }, [{ steps: files('unlink /log.2') }]);
+  expect(fileOperations.map(({ text }) => text)).toEqual(['unlink /a', 'unlink /b', 'rename /d to /e']);
+});

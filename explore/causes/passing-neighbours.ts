@@ -5,7 +5,8 @@ import { faultDescriptors } from '../../harness/spec/fault.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { entriesOf } from '../search/site-schedules.ts';
 import type { Repeat, SteppedRun } from './experiments.ts';
-import { logTextOf, unusualLogsOf } from './unusual-logs.ts';
+import { fileEventOf, unusualRemovalsOf } from './unusual-file-operations.ts';
+import { logEventOf, unusualLogsOf } from './unusual-logs.ts';
 
 const otherSeeds = 3;
 const omittedFaultsMax = 4;
@@ -43,11 +44,9 @@ export async function compareLogs(
   }
   if (passing.length === 0) return undefined;
 
-  const unusual = unusualLogsOf(
-    failing.steps.filter(({ sentNs }) => sentNs >= firstFault.at),
-    passing.flatMap(({ steps }) => steps),
-    linesMax,
-  );
-  const lines = unusual.map((step) => ({ node: step.from, atNs: step.sentNs, text: logTextOf(step) }));
-  return { passingRuns: passing.length, lines };
+  const afterFault = failing.steps.filter(({ sentNs }) => sentNs >= firstFault.at);
+  const usual = passing.flatMap(({ steps }) => steps);
+  const lines = unusualLogsOf(afterFault, usual, linesMax).map(logEventOf);
+  const fileOperations = unusualRemovalsOf(afterFault, usual).map(fileEventOf);
+  return { passingRuns: passing.length, lines, ...(fileOperations.length > 0 && { fileOperations }) };
 }

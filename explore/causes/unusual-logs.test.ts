@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { messageOf, rareLogsOf, unusualLogsOf } from './unusual-logs.ts';
+import { messageOf } from '../../harness/recording/log-kinds.ts';
+import { logTextOf, rareLogsOf, unusualLogsOf } from './unusual-logs.ts';
 
 const logs = (...texts) => texts.map((text) => ({ kind: 'log', from: 'n1', sentNs: 0, text }));
 const textsOf = (steps) => steps.map(({ text }) => text);
@@ -11,6 +12,13 @@ test.each([
   ['recovery is done', 'recovery is done'],
 ])('the message of %s has no prefix', (line, message) => {
   expect(messageOf(line)).toBe(message);
+});
+
+test('a structured line keeps its numbers and its error', () => {
+  const text =
+    '{"ts":1.5,"msg":"compacted","peer":4520489976140230001,"revision":5,"term":2,"size":9,"error":"disk full"}';
+  expect(logTextOf({ text })).toBe('compacted revision=5 term=2 error="disk full"');
+  expect(logTextOf({ text: text.slice(0, -5) })).toBe('compacted');
 });
 
 test('a line is unusual only if no passing run has one of its kind', () => {

@@ -1,35 +1,46 @@
 /** Compares the logs of a failing run with those of similar runs that pass. */
 
 import { groupBy } from '../../checkers/group-by.ts';
+import type { NodeEvent } from '../../harness/causes/node-event.ts';
+import { isStackFrame, logKindOf, messageOf } from '../../harness/recording/log-kinds.ts';
 import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
-import { phraseOf } from '../search/coverage-features.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
 
 const routineLinesMin = 8;
+const numbersMax = 2;
 
 /** The length to which an explanation shortens a log line or a file operation. */
 export const textLengthMax = 150;
 
 const warning = /\b(?:warn(?:ing)?|wrn|err(?:or)?|fatal|ftl|panic)\b| [WEC] \| /i;
 
-const stackFrame = /^\s*at \S+ ?\(.*\)\s*$/;
+/** The fields of a structured line that say nothing about its event. */
+const commonField = /^@?(?:msg|message|level|ts|t|time|timestamp|caller|logger|name|pid|hostname)$/;
 
-/** The fields in which structured loggers put the message. */
-const jsonMessage = /"(?:msg|message)":"((?:[^"\\]|\\.)*)"/;
+/** Returns the message of a line. A structured line has its values in further fields, so the numbers and the error follow. */
+export function logTextOf({ text }: ProgramStep): string {
+  const message = messageOf(text);
+  const isStructured = text.startsWith('{') && message !== text;
+  const fields = (isStructured && orUndefined(() => Object.entries(JSON.parse(text)))) || [];
+  // Parsing has rounded any larger number.
+  const numbers = fields.filter(([name, value]) => Number.isSafeInteger(value) && !commonField.test(name));
+  const shown = [...numbers.slice(0, numbersMax), ...fields.filter(([name]) => /^err(?:or)?$/.test(name))];
+  return shortened(
+    [message, ...shown.map(([name, value]) => `${name}=${JSON.stringify(value)}`)].join(' '),
+    textLengthMax,
+  );
+}
 
-/** A time, a level, and the names of a thread and a class. */
-const prefix = /^(?:\s*(?:\[(?:[^[\]]|\[[^[\]]*\])*\]\S*|[\d:.,/TZ+-]+|[A-Z]+|[a-z]\w*(?:\.\w+){2,}|[-|])(?=\s))+\s*/;
+export const logEventOf = (step: ProgramStep): NodeEvent => ({
+  node: step.from,
+  atNs: step.sentNs,
+  text: logTextOf(step),
+});
 
-/** Returns a log line without the parts that every line has. */
-export const messageOf = (line: string): string => jsonMessage.exec(line)?.[1] ?? line.replace(prefix, '');
+export const kindOf = ({ text }: ProgramStep): string => logKindOf(text);
 
-export const logTextOf = ({ text }: ProgramStep): string => shortened(messageOf(text), textLengthMax);
-
-/** Lines of one kind differ only in their numbers and names. */
-const kindOf = ({ text }: ProgramStep): string =>
-  phraseOf(messageOf(text)) ?? messageOf(text).replace(/\S*\d\S*/g, '*');
-
-const logsIn = (steps: readonly ProgramStep[]): readonly ProgramStep[] =>
-  steps.filter(({ kind, text }) => kind === 'log' && !stackFrame.test(text));
+export const logsIn = (steps: readonly ProgramStep[]): readonly ProgramStep[] =>
+  steps.filter(({ kind, text }) => kind === 'log' && !isStackFrame(text));
 
 /** Returns the log lines of a node without those that it writes routinely, such as one for each status request. */
 export function rareLogsOf(steps: readonly ProgramStep[]): readonly ProgramStep[] {

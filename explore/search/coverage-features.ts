@@ -92,12 +92,3 @@ export class Overlaps {
 
 /** Marks the features that are phrases from logs. */
 export const phrasePrefix = 'logged ';
-
-/**
- * Returns the longest sequence of at least three plain words near the start of a log line, which is usually the fixed part of
- * its message. It matches itself as a regular expression.
- */
-export function phraseOf(line: string): string | undefined {
-  const phrases = line.slice(0, 500).match(/\b[A-Za-z]{1,30}(?: [A-Za-z]{1,30}){2,7}\b/g) ?? [];
-  return phrases.toSorted((a, b) => b.length - a.length)[0];
-}

@@ -181,6 +181,9 @@ export const simulatedRotation: readonly SimulatedBudget[] = [
   random,
 ].map(({ simulated }) => simulated);
 
+/** A situation restarts all nodes too, and also interrupts their recovery. */
+export const rotationWithSituations = simulatedRotation.filter((each) => each !== fullRestarts.simulated);
+
 /** The loads of the runs whose faults are aimed at I/O sites. Their pauses outlast either short or long timeouts. */
 export const siteBudgets: readonly SimulatedBudget[] = [4000, 60_000].map((durationMs) => ({
   faults: [[]],

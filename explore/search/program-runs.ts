@@ -3,7 +3,7 @@ import { type Random, randomStream } from '../../harness/support/random.ts';
 import { hasSituations, SituationRuns } from '../situations/situation-runs.ts';
 import { FaultPeriods } from './fault-periods.ts';
 import type { Job, JobReport } from './job.ts';
-import { type SimulatedBudget, simulatedRotation, siteBudgets } from './presets.ts';
+import { rotationWithSituations, type SimulatedBudget, simulatedRotation, siteBudgets } from './presets.ts';
 import { chooseProgramRun } from './program-settings.ts';
 import { type Candidate, RunBudget } from './run-budget.ts';
 import { type SearchSpace, withoutUnusedOptions } from './settings.ts';
@@ -154,8 +154,9 @@ export class ProgramRuns {
   /** Only the runs with random faults may be derived from earlier ones. */
   #presetRun(number: number): Candidate {
     const random = this.#random;
-    const preset = number % simulatedRotation.length;
-    const settings = this.#grown(simulatedRotation[preset]!, Math.floor(number / simulatedRotation.length));
+    const rotation = this.situations === undefined ? simulatedRotation : rotationWithSituations;
+    const preset = number % rotation.length;
+    const settings = this.#grown(rotation[preset]!, Math.floor(number / rotation.length));
     const choose = (): TestSpec => {
       const spec = chooseProgramRun(random, this.#space, settings, number === preset);
       return this.periods?.scaled(spec) ?? spec;

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { phraseOf } from '../../harness/recording/log-kinds.ts';
 import { loadOf } from '../../harness/results/load.ts';
 import { readTimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { defaultSpec } from '../../harness/spec/spec.ts';
 import { History } from '../../history/history.ts';
-import { phraseOf } from './coverage-features.ts';
 import { FailoverTimes, failoverMsOf } from './failover-times.ts';
 import { NearMisses } from './near-misses.ts';
 import { realViolationOf, runRealJob } from './real-job.ts';

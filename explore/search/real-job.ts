@@ -4,6 +4,7 @@
  */
 
 import { isDefinitionFailure } from '../../harness/diagnostics/failures.ts';
+import { phraseOf } from '../../harness/recording/log-kinds.ts';
 import { isSaturated, timingCheckers } from '../../harness/results/load.ts';
 import type { Results } from '../../harness/results/results.ts';
 import type { Journal } from '../../harness/run/interfaces.ts';
@@ -14,7 +15,7 @@ import { packError } from '../../harness/support/worker-pool.ts';
 import { plural } from '../../history/display.ts';
 import { encodeHistory, encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
-import { Overlaps, phraseOf, phrasePrefix } from './coverage-features.ts';
+import { Overlaps, phrasePrefix } from './coverage-features.ts';
 import { failoverMsOf } from './failover-times.ts';
 import {
   type Abort,

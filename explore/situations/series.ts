@@ -5,10 +5,11 @@ import { secondsOf } from '../../harness/schedule/fault-syntax.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import type { Random } from '../../harness/support/random.ts';
 import { nsPerMs } from '../../history/time-units.ts';
-import { chooseSpec, chooseTuning, type SearchSpace, withChosenOptions } from '../search/settings.ts';
+import { chooseSpec, chooseTuning, type SearchSpace, targetOptionsOf, withChosenOptions } from '../search/settings.ts';
 import { withBursts, withScheduleOf } from '../search/site-schedules.ts';
 import {
   isolationOf,
+  loadWithOption,
   longAbsenceOf,
   overlappingOutagesOf,
   repeatedOperationsOf,
@@ -32,7 +33,7 @@ interface Choices {
   readonly crash: Stage['crash'];
   readonly phaseMs: number;
   readonly workload: string;
-  /** The `name=value` pairs of tuning parameters. */
+  /** The `name=value` pairs of tuning parameters and other target options. */
   readonly tuning: readonly string[];
 }
 
@@ -41,7 +42,15 @@ const phasesMs = [2000, 2000, 6000, 15_000] as const;
 const opsPerPhase = 10;
 /** A bug of sessions shows only in some of the runs that reach it. */
 const sessionRounds = 3;
-const ranks = { situation: 0, repeatedOperations: 1, sessions: 0.75, perRound: 0.5, overlap: 1.5, step: 0.1 };
+const ranks = {
+  situation: 0,
+  repeatedOperations: 1,
+  options: 1,
+  sessions: 0.75,
+  perRound: 0.5,
+  overlap: 1.5,
+  step: 0.1,
+};
 
 /** Returns the supported size that is closest to a wanted one. */
 function sizeNear(wanted: number, { base, fixed, sizes = [wanted] }: SearchSpace): number {
@@ -141,7 +150,7 @@ class Series {
       ...(isTuned || this.#space.tuningParameters.length === 0 ? isolationOf(stage) : []),
     ];
     const first = this.#surveysOf({}, ranks.situation, (stage) => [...situationsOf(stage), ...absences(stage)]);
-    return [...first, ...this.#overlaps(), ...this.#repeatedOperations(), ...this.#sessions()];
+    return [...first, ...this.#overlaps(), ...this.#repeatedOperations(), ...this.#sessions(), ...this.#options()];
   }
 
   #surveysOf(changes: Partial<Choices>, rank: number, situations: Situations): readonly Survey[] {
@@ -184,6 +193,21 @@ class Series {
         ...this.#surveysOf({ workload, crash: 'kill', tuning: lowestTuningOf(this.#space) }, rank, isolation),
       ]);
     }).flat();
+  }
+
+  /** The first series tries each value of an explored option with each service, unless the user has chosen one. */
+  #options(): readonly Survey[] {
+    const { base, fixed, services, exploredOptions = [] } = this.#space;
+    const isGiven = (name: string): boolean =>
+      targetOptionsOf(base).some((each) => each.split('=')[0]?.trim() === name);
+    const open = this.#number === 0 ? exploredOptions.filter(({ name }) => !isGiven(name)) : [];
+    const choices = open.flatMap(({ name, values }) => values.slice(1).map((value) => `${name}=${value}`));
+    const workloads = fixed.has('workload') ? [base.workload] : services.map(([workload]) => workload!);
+    return choices.flatMap((choice) =>
+      workloads.flatMap((workload) =>
+        this.#surveysOf({ workload, tuning: [choice] }, ranks.options, () => [loadWithOption(choice)]),
+      ),
+    );
   }
 
   #overlaps(): readonly Survey[] {

@@ -71,6 +71,16 @@ describe('the situations', () => {
     },
   );
 
+  test('try an explored option with each service, unless the user has set it', () => {
+    const exploredOptions = [{ name: 'batch-ms', values: ['1', '2'] }];
+    const workloadsOf = (fields) =>
+      surveysOf(0, { exploredOptions, ...fields }).flatMap(({ situation, spec }) =>
+        situation.name === 'option batch-ms=2' ? `${spec.workload} ${spec.options['target-option']}` : [],
+      );
+    expect(workloadsOf({})).toEqual(['register batch-ms=2', 'set batch-ms=2']);
+    expect(workloadsOf({ base: { options: { 'target-option': 'batch-ms=1' } } })).toEqual([]);
+  });
+
   test('let the likeliest successors of the leader have a short outage', () => {
     const overlaps = surveysOf(0).filter(({ situation }) => situation.name === 'overlapping outages');
     expect(overlaps.slice(0, 2).map(({ spec }) => spec.schedule.faults.slice(1, 4))).toEqual(
@@ -98,7 +108,7 @@ describe('the situations', () => {
 });
 
 /** Returns the runs of a search. `sitesOf` names the file operations that follow the last entry of a run. */
-function search(sitesOf, { runs = 40, findings = (_spec) => [], faultNs = 1, ...fields } = {}) {
+function search(sitesOf, { runs = 40, findings = (_spec) => [], faultNs = 1, logs = [], ...fields } = {}) {
   const space = spaceWith({ nemeses: ['kill'], sizes: [3], hasPrimaries: false, ...fields });
   const situations = new SituationRuns(space, randomStream(1, 'test'), (spec) => spec);
   const specs = Array.from({ length: runs }, () => {
@@ -107,9 +117,10 @@ function search(sitesOf, { runs = 40, findings = (_spec) => [], faultNs = 1, ...
     const injected = entries.flatMap((entry) => [entry, { ...entry, at: entry.at + faultNs }]);
     const { at, fault } = entries.at(-1);
     const visit = { from: fault.nodes[0], atNs: at + 1e8, previousNs: -1 };
+    const afterLogs = logs.map((afterLog, i) => ({ ...visit, atNs: visit.atNs + (i + 1) * 111e6, afterLog }));
     const crashed = entries.flatMap(({ trigger }) => trigger?.slice('io:'.length) ?? []);
     const sites = [...new Set([...crashed, ...sitesOf(crashed)])].map((name) => ({
-      ...{ name, kind: 'step', count: 1, visits: [visit] },
+      ...{ name, kind: 'step', count: 1, visits: [visit, ...afterLogs] },
       faults: crashed.includes(name) ? ['kill'] : [],
     }));
     situations.record(spec, { sites, injected, findings: findings(spec) });
@@ -141,6 +152,18 @@ describe('the crashes', () => {
   test('recur in a recovery that has a new file operation', () => {
     const { crashes } = search((crashed) => (crashed.length === 0 ? ['rename /a to /b'] : ['unlink /a']));
     expect(crashes.map(String)).toContainEqual(expect.stringMatching(/on io:rename.*start.*on io:unlink/));
+  });
+
+  test('also follow each new kind of log line, once in a series', () => {
+    const { crashes } = search(() => ['fsync /log'], { logs: ['merging', 'merging', 'merged'], sizes: [1], runs: 12 });
+    const times = crashes.map((faults) =>
+      faults
+        .find((entry) => entry.includes('io:'))
+        .split(' ')[1]
+        .slice(2),
+    );
+    expect([...new Set(times)]).toEqual(expect.arrayContaining(['35', '461', '683']));
+    expect(times).not.toContain('572');
   });
 
   test('do not continue a run that has failed', () => {

@@ -1,7 +1,8 @@
 /**
  * Reaches situations, and then breaks them, in the manner of CrashFuzz (Gao et al., ICSE 2023). A survey lists the file operations
  * of a situation. Each later run repeats it with a crash at one of them, the rarest first. An operation that appears only in the
- * recovery from such a crash gets a crash in turn.
+ * recovery from such a crash gets a crash in turn. So does the first one after each new kind of log line, because even a routine
+ * sync may then belong to rare work.
  */
 
 import { getOrInsert } from '../../checkers/group-by.ts';
@@ -52,6 +53,8 @@ interface PlannedRun extends Attempt {
 /** A visit at which a node can be crashed. */
 interface Place extends Pick<SiteCrash, 'spec' | 'site' | 'visit'> {
   readonly rank: number;
+  /** Present if the visit was chosen because it follows this kind of line. */
+  readonly logKind?: string;
 }
 
 /** The next series begins once the attempts that remain of a series have at least this rank. */
@@ -64,6 +67,9 @@ const ranksOfCalls: readonly (readonly [call: RegExp, rank: number])[] = [
   [/sync/, 1],
   [/./, 1.5],
 ];
+
+/** The rank of a crash that follows a new kind of log line. */
+const rankAfterLog = 1.7;
 
 /** These are added to the rank of a crash. */
 const demotions = {
@@ -104,6 +110,17 @@ function hasReached(spec: TestSpec, { injected = [], abort }: JobReport): boolea
 const isInjecting = ({ injected = [] }: JobReport, atNs: number): boolean =>
   injected.filter(({ at }) => at <= atNs).length % 2 === 1;
 
+/** Returns the visits of a file operation within the rare work of a run. */
+function usableVisitsOf(
+  { kind, visits }: IoSite,
+  spec: TestSpec,
+  { fromNs }: PlannedRun,
+  report: JobReport,
+): readonly SiteVisit[] {
+  const isInTime = (atNs: number): boolean => atNs >= fromNs && atNs < lastFaultNs(spec) && !isInjecting(report, atNs);
+  return visits.filter(({ to, atNs }) => kind === 'step' && to === undefined && isInTime(atNs));
+}
+
 function removesScratchFile(site: string, all: readonly IoSite[]): boolean {
   const [, path] = /^unlink (.+)/.exec(site) ?? [];
   return path !== undefined && !all.some(({ name }) => /^(?:\w*sync|rename)/.test(name) && name.includes(path));
@@ -117,6 +134,8 @@ export class SituationRuns {
   readonly #planned = new WeakMap<TestSpec, PlannedRun>();
   readonly #tallies = new Map<string, Tally>();
   readonly #knownSites = new Set<string>();
+  /** The kinds of log line, each with the rank of the series that has seen it. */
+  readonly #knownLogs = new Set<string>();
   /** The ranks of the surveys that have been planned, but not recorded. */
   readonly #openSurveys = new Map<TestSpec, number>();
   #series = 0;
@@ -173,7 +192,10 @@ export class SituationRuns {
       if (visit === undefined || (crash !== undefined && this.#knownSites.has(site.name))) return [];
       return [{ spec, site: site.name, visit, rank: this.#rankOf(site, visit, run, sites) }];
     });
-    for (const place of places.toSorted((a, b) => a.rank - b.rank)) {
+    const afterLogs = this.#placesAfterNewLogs(spec, run, report).filter(
+      ({ visit, rank }) => !places.some((each) => each.visit === visit && each.rank <= rank),
+    );
+    for (const place of [...places, ...afterLogs].sort((a, b) => a.rank - b.rank)) {
       tally.sites.add(place.site);
       this.#queueCrashes(run, place, report);
     }
@@ -199,13 +221,26 @@ export class SituationRuns {
   }
 
   /** Returns the first visit of a file operation within the rare work, preferably one of the node that does that work. */
-  #chooseVisit({ kind, visits }: IoSite, spec: TestSpec, run: PlannedRun, report: JobReport): SiteVisit | undefined {
-    const { survey, crash, fromNs } = run;
-    const isInTime = (atNs: number): boolean =>
-      atNs >= fromNs && atNs < lastFaultNs(spec) && !isInjecting(report, atNs);
-    const usable = visits.filter(({ to, atNs }) => kind === 'step' && to === undefined && isInTime(atNs));
+  #chooseVisit(site: IoSite, spec: TestSpec, run: PlannedRun, report: JobReport): SiteVisit | undefined {
+    const { survey, crash } = run;
+    const usable = usableVisitsOf(site, spec, run, report);
     const subject = crash?.visit.from ?? survey.situation.subject;
     return usable.find(({ from }) => from === subject) ?? usable[0];
+  }
+
+  #placesAfterNewLogs(spec: TestSpec, run: PlannedRun, report: JobReport): readonly Place[] {
+    const { survey, baseRank, crash } = run;
+    const rank = baseRank + survey.rank + rankAfterLog + (crash === undefined ? 0 : demotions.inRecovery);
+    const places: Place[] = [];
+    for (const site of (report.sites ?? []).filter(({ name }) => !temporaryFile.test(name))) {
+      for (const visit of usableVisitsOf(site, spec, run, report)) {
+        const logKind = visit.afterLog;
+        if (logKind === undefined || this.#knownLogs.has(`${baseRank} ${logKind}`)) continue;
+        this.#knownLogs.add(`${baseRank} ${logKind}`);
+        places.push({ spec, site: site.name, visit, rank, logKind });
+      }
+    }
+    return places;
   }
 
   #rankOf(
@@ -230,16 +265,20 @@ export class SituationRuns {
     );
   }
 
-  #queueCrashes({ survey, baseRank }: PlannedRun, { rank, ...place }: Place, { injected = [] }: JobReport): void {
+  #queueCrashes(
+    { survey, baseRank }: PlannedRun,
+    { rank, logKind, ...place }: Place,
+    { injected = [] }: JobReport,
+  ): void {
     const { situation, stage } = survey;
     const down = nodesDownAt(injected, place.visit.atNs);
     // Without nodes that are down, there is no other majority to bring back.
     const likelyForm = down.length > 0 ? 'with-peers' : 'alone';
     for (const form of stage.nodes.length < 3 ? (['alone'] as const) : crashForms) {
-      const group = [baseRank, situation.name, form].join();
+      const group = [baseRank, situation.name, form, logKind !== undefined].join();
       const priority = { rank: rank + (form === likelyForm ? 0 : demotions.lessLikelyForm), group, itemsPerRank: 4 };
       const crash = { ...stage, ...place, down, form };
-      this.#pending.addOnce(`${group} ${place.site}`, { survey, baseRank, crash }, priority);
+      this.#pending.addOnce(`${group} ${logKind ?? place.site}`, { survey, baseRank, crash }, priority);
     }
   }
 }

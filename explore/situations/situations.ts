@@ -210,6 +210,16 @@ export function repeatedOperationsOf({ nodes, operations }: Stage, round: number
   return [{ name: 'repeated operations', steps, fromMs: periodMs, lengthMs, rate, isWithoutCrashes: true }];
 }
 
+/** A target option selects other code in the client or the server, which should work without any fault. */
+export const loadWithOption = (choice: string): Situation => ({
+  name: `option ${choice}`,
+  steps: [],
+  fromMs: 0,
+  lengthMs: 1500,
+  rate: repetition.rate,
+  isWithoutCrashes: true,
+});
+
 /**
  * A short outage falls into a long one, and then the leader fails. The node that has been away longest therefore catches up from
  * one that may have had to catch up itself. The cluster keeps its majority only with five nodes.

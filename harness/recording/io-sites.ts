@@ -27,6 +27,8 @@ export interface SiteVisit {
   readonly previousNs: number;
   /** Separates visits that do different work, such as a poll that finds a job from one that finds none. */
   readonly variant?: string;
+  /** The kind of line that the program has logged for the first time since its previous file operation. */
+  readonly afterLog?: string | undefined;
   /** How long the receiver took to respond, if it did. */
   readonly responseNs?: number;
   /** Absent for a native program, whose timers ftest cannot see. */
@@ -38,7 +40,7 @@ export interface SiteVisit {
 export interface IoSite {
   readonly name: string;
   readonly kind: SiteKind;
-  /** The first few visits of each variant and its resumption, in order. */
+  /** The first few visits of each variant, its resumption, and those that follow a new kind of log line, in order. */
   readonly visits: readonly SiteVisit[];
   /** The number of all visits. */
   readonly count: number;
@@ -76,7 +78,7 @@ export function sitesOf(observed: readonly ObservedVisit[]): readonly IoSite[] {
     const resumptions = new Set(variants.map(resumptionOf));
     const first = new Set(variants.flatMap((visits) => visits.slice(0, visitsMax)));
     const visits = separate
-      .filter((each) => first.has(each) || resumptions.has(each))
+      .filter((each) => first.has(each) || resumptions.has(each) || each.afterLog !== undefined)
       .map((each): SiteVisit => {
         const { names, kind, fault, isRedundant, ...visit } = each;
         return { ...visit, previousNs: previousNsOf(all, positions.get(each)!), isResumption: resumptions.has(each) };

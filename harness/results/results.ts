@@ -11,6 +11,8 @@ import type { Guarantee } from '../../node-contract/system.ts';
 import type { Cause } from '../causes/application-trace.ts';
 import type { CrashWindow } from '../causes/crash-window.ts';
 import type { LogComparison } from '../causes/log-comparison.ts';
+import type { NodeEvent } from '../causes/node-event.ts';
+import type { UnsyncedWrites } from '../causes/unsynced-writes.ts';
 import { shellWord } from '../diagnostics/shell-word.ts';
 import { specOptions, withOptions } from '../options/spec-options.ts';
 import type { TrialReport } from '../races/trial.ts';
@@ -130,6 +132,10 @@ export interface Results {
   readonly crashWindow?: CrashWindow;
   /** The log lines that similar runs lack if they pass. Present in a shrunk run of servers with faults, if such a run was found. */
   readonly logComparison?: LogComparison;
+  /** The data that a power failure has lost. Present in a shrunk run of servers that passes with a kill in its place. */
+  readonly unsyncedWrites?: UnsyncedWrites;
+  /** Up to ten lines that the node which showed the violation logged since the first fault. Present in a shrunk run of servers with faults, if no cause was confirmed. */
+  readonly logsBeforeViolation?: readonly NodeEvent[];
   /**
    * Why a violation is to be expected: `'bug'` if a bug was enabled, `'limit'` if every violation is a known limitation
    * of the target, and otherwise null.

@@ -1,14 +1,32 @@
-/** The explanation of a cluster's finding. It calls a crash the cause only if moving it has made the violation disappear. */
+/** The explanation of a cluster's finding. It calls a crash the cause only if changing it has made the violation disappear. */
 
 import type { CrashWindow, MovedCrash } from '../../harness/causes/crash-window.ts';
 import type { LogComparison } from '../../harness/causes/log-comparison.ts';
+import type { NodeEvent } from '../../harness/causes/node-event.ts';
+import type { UnsyncedWrites } from '../../harness/causes/unsynced-writes.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { displayText, displayTime, plural } from '../../history/display.ts';
+import { violationsOf, worstAnomaly } from './verdict.ts';
 
 const indented = (lines: readonly string[]): readonly string[] => lines.map((line) => `  ${displayText(line)}`);
 
 const section = (title: string, lines: readonly string[]): readonly string[] =>
   lines.length === 0 ? [] : [displayText(title), ...indented(lines)];
+
+const describeEvent = ({ node, atNs, text }: NodeEvent): string => `${displayTime(atNs)} ${node}: ${text}`;
+
+function describeUnsyncedWrites({ atNs, nodes, count, writes, acknowledged }: UnsyncedWrites): readonly string[] {
+  const failure = `the power failure of ${nodes.join(', ')} at ${displayTime(atNs)}`;
+  const changes = `${plural(count, 'file operation')} that no sync had made durable`;
+  return [
+    ...section(
+      `Cause: ${failure} hits ${changes}${count > writes.length ? ', such as' : ''}:`,
+      writes.map(describeEvent),
+    ),
+    ...section('This op had already been acknowledged:', acknowledged ? [describeEvent(acknowledged)] : []),
+    'Confirmed: the run passes if power failures from then on are only kills, which keep unsynced data.',
+  ];
+}
 
 function describeMove(moved: MovedCrash | undefined, direction: 'earlier' | 'later'): readonly string[] {
   if (moved === undefined) return [];
@@ -31,23 +49,43 @@ function describeCrashWindow(window: CrashWindow): readonly string[] {
   ];
 }
 
-function describeLogComparison({ passingRuns, lines }: LogComparison): readonly string[] {
+function describeLogComparison({ passingRuns, lines, fileOperations = [] }: LogComparison): readonly string[] {
   const others = `${plural(passingRuns, 'similar run')} that ${passingRuns === 1 ? 'passes' : 'pass'}`;
-  if (lines.length === 0) return [`Every kind of log line also occurs in ${others}.`];
-  return section(
-    `Compared with ${others}, only the failing run logs:`,
-    lines.map(({ node, atNs, text }) => `${displayTime(atNs)} ${node}: ${text}`),
-  );
+  return [
+    ...(lines.length === 0 ? [`Every kind of log line also occurs in ${others}.`] : []),
+    ...section(`Compared with ${others}, only the failing run logs:`, lines.map(describeEvent)),
+    ...section('Only the failing run has file operations such as:', fileOperations.map(describeEvent)),
+  ];
 }
 
-/** Returns at most 21 lines of plain text, or none if no experiment was made. */
+type ClusterCause = Pick<Results, 'crashWindow' | 'unsyncedWrites' | 'logComparison' | 'logsBeforeViolation'>;
+
+/** Returns lines of plain text with the confirmed facts first, or none if no experiment was made. */
 export const describeClusterCause = ({
   crashWindow,
+  unsyncedWrites,
   logComparison,
-}: Pick<Results, 'crashWindow' | 'logComparison'>): readonly string[] => [
-  ...(crashWindow === undefined ? [] : describeCrashWindow(crashWindow)),
+  logsBeforeViolation = [],
+}: ClusterCause): readonly string[] => [
+  ...(unsyncedWrites === undefined ? [] : describeUnsyncedWrites(unsyncedWrites)),
+  ...(crashWindow === undefined
+    ? []
+    : describeCrashWindow({ ...crashWindow, ...(unsyncedWrites && { lastLogs: [] }) })),
   ...(logComparison === undefined ? [] : describeLogComparison(logComparison)),
+  ...section(
+    `No cause was confirmed. ${logsBeforeViolation[0]?.node} showed the violation, and had logged:`,
+    logsBeforeViolation.map(describeEvent),
+  ),
 ];
+
+/** Whether the explanation says enough to replace the trace. Log lines alone do not replace a checker's own reasoning. */
+export function hasClusterCause(results: Results): boolean {
+  const { crashWindow, unsyncedWrites, logComparison, logsBeforeViolation, checkers } = results;
+  if (crashWindow !== undefined || unsyncedWrites !== undefined) return true;
+  const hasCounterexample =
+    violationsOf(results).length > 0 || Object.values(checkers).some((each) => worstAnomaly(each));
+  return !hasCounterexample && (logsBeforeViolation ?? logComparison?.lines[0]) !== undefined;
+}
 
 /** The trace of a Node.js program has its source lines, whereas that of a native server has little more than its logs. */
 export const hasOnlyNativeNodes = ({ cost }: Pick<Results, 'cost'>): boolean =>

@@ -7,6 +7,7 @@ import {
   type ObservedVisit,
   sitesOf,
 } from '../../../../harness/recording/io-sites.ts';
+import { isStackFrame, logKindOf } from '../../../../harness/recording/log-kinds.ts';
 import type { ProgramStep } from '../../../../harness/recording/program-steps.ts';
 import { type SiteNames, siteNamesOf } from '../../../../harness/recording/site-names.ts';
 import { controlsOf, type TransactionControl } from '../../../../harness/statements/transaction-control.ts';
@@ -18,6 +19,7 @@ import { Program } from '../../nodejs/programs/program.ts';
 export type OpenVisit = { -readonly [Field in keyof ObservedVisit]: ObservedVisit[Field] };
 
 const recordedVisitsMax = 200_000;
+const logKindsMax = 1000;
 /** A shorter timer only yields to other work. */
 const timerMsMin = 10;
 /** A timeout may begin this long before its request, which may have had to wait for a connection. */
@@ -40,12 +42,15 @@ interface Connection {
   wait?: { readonly visit: OpenVisit; readonly eventNs: number } | undefined;
 }
 
+/** The kinds of line that an incarnation has logged, and the latest new one since its last file operation. */
+const loggedKindsOf = (): { readonly all: Set<string>; latest?: string | undefined } => ({ all: new Set() });
+
 export interface SiteWatcherOptions {
   readonly nodeIds: readonly string[];
   /** The nodes that have sites. */
   readonly watchedIds: readonly string[];
   readonly standInIds: readonly string[];
-  /** Whether the file operations of each incarnation are a variant, so that those of a recovery are kept too. */
+  /** Whether the file operations of each incarnation are a variant, so that those of a recovery are kept too. They also get `afterLog`. */
   readonly separatesIncarnations: boolean;
   /** Whether the visits are kept for `sitesBetween`. */
   readonly records: boolean;
@@ -75,9 +80,24 @@ export class SiteWatcher {
     if (names[0] === '') return;
     const visit: OpenVisit = { names, kind: 'step', from, to, atNs: sentNs };
     if (this.#options.standInIds.includes(to ?? '')) visit.isToStandIn = true;
-    if (kind === 'file' && this.#options.separatesIncarnations) visit.variant = `${from} ${program.machine.starts}`;
+    if (kind === 'file' && this.#options.separatesIncarnations) {
+      const kinds = program.stateOf(loggedKindsOf);
+      visit.variant = `${from} ${program.machine.starts}`;
+      visit.afterLog = kinds.latest;
+      kinds.latest = undefined;
+    }
     if (kind === 'request') this.#requested(step, program, visit);
     this.#add(program, visit);
+  }
+
+  logged(program: Incarnation, line: string): void {
+    const { records, separatesIncarnations } = this.#options;
+    if (!records || !separatesIncarnations || isStackFrame(line)) return;
+    const kinds = program.stateOf(loggedKindsOf);
+    const kind = logKindOf(line);
+    if (kinds.all.has(kind) || kinds.all.size >= logKindsMax) return;
+    kinds.all.add(kind);
+    kinds.latest = kind;
   }
 
   /** Called when a program is about to read the response to a request. */

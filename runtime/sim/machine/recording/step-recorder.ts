@@ -61,6 +61,7 @@ export interface StepListener {
   stepped(step: OpenStep, program: Incarnation, client?: Speaker): void;
   responded(step: ProgramStep, reader: Incarnation, atNs: number): void;
   connecting?(program: Incarnation, to: string, atNs: number): void;
+  logged?(program: Incarnation, line: string): void;
 }
 
 export interface RecorderOptions {
@@ -181,7 +182,9 @@ export class StepRecorder {
   }
 
   logged(program: Incarnation, line: string): void {
-    if (!this.#options.isTraced || line.trim() === '' || line.includes(assertionPrefix)) return;
+    if (line.trim() === '' || line.includes(assertionPrefix)) return;
+    for (const listener of this.#options.listeners) listener.logged?.(program, line);
+    if (!this.#options.isTraced) return;
     const last = this.#lastLogs.get(program);
     const entry = last && this.timeOf(program) - last.sentNs <= logEntryNsMax ? this.#logEntries.get(last) : undefined;
     if (last && entry?.append(line)) {

@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest';
+import { defaultSpec } from '../../harness/spec/spec.ts';
+import { entriesOf, withScheduleOf } from '../search/site-schedules.ts';
+import { findUnsyncedWrites } from './unsynced-writes-search.ts';
+
+const seconds = [1, 2, 3];
+const spec = withScheduleOf(
+  defaultSpec('etcd', 'set', 1, 3),
+  seconds.flatMap((s) => [`at ${s} s lose-unfsynced n1`, `at ${s}.5 s start n1`]),
+);
+const steps = seconds.map((s) => ({
+  kind: 'file',
+  from: 'n1',
+  sentNs: s * 1e9 - 100,
+  text: `write ${s}`,
+  isLost: true,
+}));
+const failing = { steps, faults: entriesOf(spec) };
+
+/** The violation needs the power failure at this second. */
+const needing = (second) => async (changed) => {
+  const faults = entriesOf(changed);
+  expect(String(changed.schedule.faults)).toMatch(/lose-unfsynced|restore-disks/);
+  const hasFailed = faults.some(({ at, fault }) => at === second * 1e9 && fault.f === 'lose-unfsynced');
+  return { steps: [], faults, hasFailed, hasPassed: !hasFailed };
+};
+
+test.each(seconds)('finds the power failure at %i s, and only its own writes', async (second) => {
+  expect(await findUnsyncedWrites(spec, failing, [], needing(second))).toMatchObject({
+    atNs: second * 1e9,
+    count: 1,
+    writes: [{ text: `write ${second}` }],
+  });
+});
+
+test.each([
+  [2e9 - 200, 2e9 - 50, 'add 1'],
+  [2e9 - 200, 2e9 + 50, undefined],
+  [1.6e9, 1.7e9, undefined],
+])('an op from %i to %i ns is named only if it was acknowledged around a lost write', async (invokedNs, atNs, text) => {
+  const found = await findUnsyncedWrites(spec, failing, [{ node: 'n1', invokedNs, atNs, text: 'add 1' }], needing(2));
+  expect(found.acknowledged?.text).toBe(text);
+});
+
+test.each([
+  ['fails too', { faults: [], hasFailed: true }],
+  ['has no verdict', undefined],
+  ['comes at another time', { faults: [{ at: 7, fault: { f: 'kill' } }], hasPassed: true }],
+])('no write is blamed if the kill %s', async (_, run) => {
+  expect(await findUnsyncedWrites(spec, failing, [], async () => run)).toBeUndefined();
+});
+
+test('no write is blamed if any change of the timing hides the violation', async () => {
+  const repeat = async (changed) => ({ faults: entriesOf(changed), hasPassed: true });
+  expect(await findUnsyncedWrites(spec, failing, [], repeat)).toBeUndefined();
+});
+
+test('of two simultaneous power failures, the needed one is named', async () => {
+  const both = withScheduleOf(spec, ['at 1 s lose-unfsynced n2', 'at 1 s lose-unfsynced n1']);
+  const repeat = async (changed) => {
+    const hasFailed = String(changed.schedule.faults).includes('lose-unfsynced n1');
+    return { faults: entriesOf(changed), hasFailed, hasPassed: !hasFailed };
+  };
+  expect(await findUnsyncedWrites(both, { steps, faults: entriesOf(both) }, [], repeat)).toMatchObject({
+    nodes: ['n1'],
+  });
+});

@@ -1,0 +1,48 @@
+/** The terminal summary of a cluster's finding: the violation, its faults, and its explanation on one screen. */
+
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { displayText, plural, wrap } from '../../history/display.ts';
+import { screenLines } from '../application/cause-text.ts';
+import { describeClusterCause } from '../explain/cluster-cause-text.ts';
+import { describeExpected, describeServers, verdictSign, verdictWord } from '../explain/verdict.ts';
+import { limited, SummaryWriter, styleOf, type Terminal } from './summary-writer.ts';
+import type { Summary } from './terminal.ts';
+
+const violationLinesMax = 6;
+const faultLinesMax = 4;
+
+/**
+ * Renders the summary, with a trailing newline.
+ *
+ * @param conclusions the lines on what shrinking has shown
+ */
+export function renderClusterSummary(
+  { results, spec }: Omit<Summary, 'history'>,
+  terminal: Terminal,
+  conclusions: readonly string[],
+): string {
+  const { valid, headline, checkers, store, report } = results;
+  const wrapped = (text: string | undefined): readonly string[] =>
+    text ? wrap(displayText(text), terminal.columns, '  ') : [];
+  const violation = limited(
+    wrapped(headline && `${headline.line}. ${headline.evidence} ${headline.advice}`.trim()),
+    violationLinesMax,
+  );
+  const faults = limited(wrapped(`Faults: ${spec.schedule?.faults.join('; ')}.`), faultLinesMax);
+  const remarks = [...conclusions, describeExpected(results)].flatMap(wrapped);
+  const opening = [...violation, ...faults, ...remarks, ''];
+  const cause = describeClusterCause(results).map((line) => `  ${line}`);
+
+  const writer = new SummaryWriter(terminal);
+  writer.line(writer.styled('bold', writer.styled(styleOf(valid), `${verdictWord(valid)} ${verdictSign(valid)}`)));
+  for (const line of limited([...opening, ...cause], screenLines - 1)) writer.line(line);
+  writer.line();
+  writer.field('test', `${spec.target}, ${spec.workload}, ${plural(spec.nodes, 'node')}, seed ${spec.seed}`);
+  if (results.servers !== undefined) writer.field('server', describeServers(results));
+  const failed = Object.keys(checkers).filter((name) => checkers[name]?.valid === false);
+  writer.field('failed', failed.join(', '));
+  if (store !== null) writer.unwrappedField('trace', `${store}/trace.txt`);
+  if (store !== null) writer.unwrappedField(report === null ? 'store' : 'report', report ?? store);
+  writer.unwrappedField('reproduce', asTyped(results.reproduce));
+  return writer.toString();
+}
