@@ -6,7 +6,7 @@
 
 import type { Endpoint, Placement } from '../../../harness/systems/container-system.ts';
 import { tryEach } from '../connections.ts';
-import { clientPort, type Gateway, withGateway } from './gateway.ts';
+import { clientPort, encode, type Gateway, withGateway } from './gateway.ts';
 import { tlsFlags, urlOf } from './tls.ts';
 
 export const peerPort = 2380;
@@ -35,6 +35,14 @@ interface MemberList {
 const peerUrlOf = ({ host, inside = host, tls }: Endpoint): string => urlOf(inside, peerPort, tls);
 
 /**
+ * Waits until a member has applied all committed changes, because it lists the members from its own state. A sole member is never
+ * behind, and has no quorum between the addition of a second one and its start.
+ */
+async function catchUp(gateway: Gateway, members: readonly Endpoint[], signal: AbortSignal): Promise<void> {
+  if (members.length > 1) await gateway.call('kv/range', { key: encode('members') }, signal);
+}
+
+/**
  * Tries each endpoint in turn until one succeeds, and throws the last error otherwise. All of them fail if there is no
  * leader.
  */
@@ -46,16 +54,20 @@ async function callAny(endpoints: readonly Endpoint[], call: (gateway: Gateway) 
 
 export function removeMember(node: Endpoint, members: readonly Endpoint[], signal: AbortSignal): Promise<void> {
   return callAny(members, async (gateway) => {
+    await catchUp(gateway, members, signal);
     const id = await findMember(gateway, node, signal);
     if (id !== undefined) await gateway.call('cluster/member/remove', { ID: id }, signal);
   });
 }
 
-export function addMember(node: Endpoint, members: readonly Endpoint[], signal: AbortSignal): Promise<void> {
-  return callAny(members, async (gateway) => {
+export async function addMember(node: Endpoint, members: readonly Endpoint[], signal: AbortSignal): Promise<void> {
+  await callAny(members, async (gateway) => {
+    await catchUp(gateway, members, signal);
     if ((await findMember(gateway, node, signal)) !== undefined) return;
     await gateway.call('cluster/member/add', { peerURLs: [peerUrlOf(node)] }, signal);
   });
+  // The new member exits if the peer that it contacts does not know it yet.
+  for (const member of members) await withGateway(member, (gateway) => catchUp(gateway, members, signal));
 }
 
 /** Returns the node's member id, or undefined if it is not a member. */
