@@ -9,6 +9,14 @@ import { ftestHere, rejection } from '../testing/here.ts';
 const cwd = temporaryFolder();
 
 describe('ftest explore', () => {
+  test('searches an upgrade to the version that it is given', async () => {
+    const upgrade = '--nemesis upgrade --upgrade-to bug=reads-from-followers --workload register --time-limit 5';
+    const line = `explore raft ${upgrade} --seed 1 --rounds 1 --workers 1 --shrink-for 0.1 --json --no-report`;
+    const { code, stdout, stderr } = await ftestHere(line.split(' '), { cwd });
+    expect(code, stderr).toBe(1);
+    expect(JSON.parse(stdout).findings[0].reproduce).toContain('--upgrade-to bug=reads-from-followers');
+  });
+
   test('finds the same bug with any number of workers, and stores a schedule that reproduces it', async () => {
     const searches = [];
     for (const workers of ['1', '2']) {

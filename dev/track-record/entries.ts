@@ -98,9 +98,9 @@ export const entries: readonly Entry[] = [
     onFixed:
       "no violation in a search of five CPU minutes and 17 runs. The schedule was valid in 3 of 3 runs of Debian's 3.4.23.",
     simulated: {
-      command: 'explore etcd --runtime sim --seed 2 --for 5m',
+      command: 'explore etcd --runtime sim --seed 1 --for 5m',
       result:
-        '`explore` finds it within its first four runs with seed 2, but not with seed 1. It shrinks to one power failure and 6 ops.',
+        '`explore` finds it with seed 1. It shrinks to one power failure, and names the write to the log that was not synced.',
     },
   },
   {
@@ -112,7 +112,7 @@ export const entries: readonly Entry[] = [
       a defragmentation, after which that member's digest differs. The search's situations were tuned with this bug known.`,
     command: etcdSearch,
     affected: builtEtcd('3.5.2'),
-    onAffected: 'found with the seeds 1 to 3, within a minute with one worker.',
+    onAffected: 'found with the seeds 1 to 3.',
     fixed: builtEtcd('3.5.6'),
     onFixed: 'the three runs that fail on 3.5.2 are valid.',
     simulated: {
@@ -138,8 +138,7 @@ export const entries: readonly Entry[] = [
     onFixed: 'valid in 4 of 4 runs.',
     simulated: {
       command: longEtcdSearch,
-      result:
-        '`explore` finds it within five minutes with seed 1 and one worker, in repeated operations. Their period was tuned with this bug known.',
+      result: '`explore` finds it with seed 1, in repeated operations. Their period was tuned with this bug known.',
     },
   },
   {
@@ -159,8 +158,7 @@ export const entries: readonly Entry[] = [
     onFixed: 'valid in 1 of 1 runs.',
     simulated: {
       command: longEtcdSearch,
-      result:
-        '`explore` finds it within four minutes with seed 1 and one worker. It shrinks to seven ops and no fault.',
+      result: '`explore` finds it with seed 1. It shrinks to seven ops and no fault.',
     },
   },
   {
@@ -179,7 +177,7 @@ export const entries: readonly Entry[] = [
     simulated: {
       command: longEtcdSearch,
       result:
-        '`explore` finds it within four minutes with seed 1 and one worker, in the catch-up after an isolation. That situation was added with this bug known.',
+        '`explore` finds it with seed 1, in the catch-up after an isolation. That situation was added with this bug known.',
     },
   },
   {
@@ -200,8 +198,7 @@ export const entries: readonly Entry[] = [
       'no violation in a search of 5 minutes and 9 runs, nor in one run with `--nemesis kill --kill all` that fails on 2.10.22.',
     simulated: {
       command: 'explore nats --runtime sim --seed 1 --for 2m',
-      result:
-        '`explore` finds it within a minute with seed 1, in the recovery of all nodes. That run is valid on 2.10.23.',
+      result: '`explore` finds it with seed 1, in the recovery of all nodes. That run is valid on 2.10.23.',
     },
   },
   {
@@ -220,7 +217,7 @@ export const entries: readonly Entry[] = [
     onFixed: 'valid in 2 of 2 runs.',
     simulated: {
       command: 'explore zookeeper --runtime sim --seed 1 --for 10m',
-      result: `\`explore\` finds it within five minutes with seed 1 and one worker, in overlapping outages. That run is valid
+      result: `\`explore\` finds it with seed 1, in overlapping outages. That run is valid
         on 3.9.4. The choice of nodes in that situation was tuned with this bug known.`,
     },
   },
@@ -244,7 +241,7 @@ export const entries: readonly Entry[] = [
     onFixed: 'valid in 1 of 1 runs.',
     simulated: {
       command: 'explore zookeeper --runtime sim --seed 1 --for 5m',
-      result: `\`explore\` finds it with the seeds 1 to 3, within three minutes with one worker, and names the rename of
+      result: `\`explore\` finds it with the seeds 1 to 3, and names the rename of
         \`currentEpoch\` as the cause. The search's situations were tuned with this bug known.`,
     },
   },

@@ -8,6 +8,7 @@ import { type AcknowledgedOp, findUnsyncedWrites } from '../../explore/causes/un
 import { logEventOf } from '../../explore/causes/unusual-logs.ts';
 import { entriesOf } from '../../explore/search/site-schedules.ts';
 import { isSameViolation, type Violation, violationOf } from '../../explore/search/violation.ts';
+import { isConfirmed } from '../../harness/causes/crash-window.ts';
 import type { NodeEvent } from '../../harness/causes/node-event.ts';
 import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 import type { Results } from '../../harness/results/results.ts';
@@ -34,6 +35,9 @@ function passes({ valid, checkers, skippedChecks = [] }: Results, { checker }: V
   const skipsMore = skippedChecks.length > (original.skippedChecks?.length ?? 0);
   return valid !== false && checkers[checker]?.valid === true && checkers.run === undefined && !skipsMore;
 }
+
+const crashesIn = ({ faults }: SteppedRun): number =>
+  faults.filter(({ fault: { f } }) => f === 'kill' || f === 'lose-unfsynced').length;
 
 const acknowledgedOpsOf = ({ results, history }: TestedRun): readonly AcknowledgedOp[] =>
   spansOf(history, results.headline?.ops ?? []).flatMap((span) => {
@@ -84,9 +88,11 @@ export async function withClusterCause(
   };
   const failing = steppedRunOf(outcome, recorded);
   const isNative = hasOnlyNativeNodes(results);
-  const crashWindow = await findCrashWindow(spec, failing, repeat);
-  const withMovedCrash = [...passing];
+  const window = await findCrashWindow(spec, failing, repeat);
+  // A run whose moved crash has not fired lacks all the lines of a restart.
+  const withMovedCrash = passing.filter((run) => crashesIn(run) === crashesIn(failing));
   const unsyncedWrites = isNative && (await findUnsyncedWrites(spec, failing, acknowledgedOpsOf(outcome), repeat));
+  const crashWindow = window && unsyncedWrites && !isConfirmed(window) ? undefined : window;
   const logComparison =
     (crashWindow || (isNative && !unsyncedWrites)) && (await compareLogs(spec, failing, withMovedCrash, repeat));
   const logsBeforeViolation = isNative && !crashWindow && !unsyncedWrites ? logsBefore(outcome, failing) : [];

@@ -648,7 +648,7 @@ const rows = {
     ...faultOption,
     flags: '--upgrade-to <pairs>',
     help: 'the version that the upgrade nemesis installs: bug=NAME, bug=none, image=NAME, program-dir=DIR, bin=FILE, or target options',
-    commands: ['test', 'bin'],
+    commands: ['test', 'bin', 'explore'],
     misuse: needsNemesis('upgrades', 'upgrade'),
   },
   rollback: {

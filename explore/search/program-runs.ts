@@ -10,6 +10,7 @@ import { type SearchSpace, withoutUnusedOptions } from './settings.ts';
 import { SharedBoots } from './shared-boots.ts';
 import { SiteFaults } from './site-faults.ts';
 import { SituationShare } from './situation-share.ts';
+import { exceedsTolerance, spaceOfTurn } from './tolerant-workloads.ts';
 import { withCommonSize } from './trimming.ts';
 import { WarmUp } from './warm-up.ts';
 
@@ -156,14 +157,17 @@ export class ProgramRuns {
     const random = this.#random;
     const rotation = this.situations === undefined ? simulatedRotation : rotationWithSituations;
     const preset = number % rotation.length;
-    const settings = this.#grown(rotation[preset]!, Math.floor(number / rotation.length));
+    const rotations = Math.floor(number / rotation.length);
+    const settings = this.#grown(rotation[preset]!, rotations);
+    const space = spaceOfTurn(this.#space, rotations);
     const choose = (): TestSpec => {
-      const spec = chooseProgramRun(random, this.#space, settings, number === preset);
+      const spec = chooseProgramRun(random, space, settings, number === preset);
       return this.periods?.scaled(spec) ?? spec;
     };
     if (settings.faults !== undefined)
       return { spec: { ...choose(), seed: random.below(2 ** 31) }, kind: 'preset', preset };
-    const spec = this.#vary(choose);
+    const varied = this.#vary(choose);
+    const spec = exceedsTolerance(this.#space, varied) ? { ...choose(), seed: varied.seed } : varied;
     const isLong = this.periods !== undefined && random.chance(1, 2);
     return { spec: isLong ? this.periods.prolonged(random, spec) : spec, kind: 'preset', preset };
   }

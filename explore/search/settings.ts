@@ -27,6 +27,7 @@ import {
 } from '../../node-contract/system.ts';
 import { everyRestart } from './presets.ts';
 import { isServerNemesis, tolerates } from './tolerance.ts';
+import { tolerancesOf, type WorkloadTolerance } from './tolerant-workloads.ts';
 
 /** The settings that an exploration can choose from. */
 export interface SearchSpace {
@@ -51,6 +52,8 @@ export interface SearchSpace {
   readonly nemeses: readonly string[];
   /** The subset of `nemeses` that `--nemesis all` includes. */
   readonly defaultNemeses: readonly string[];
+  /** The nemeses of each workload by itself. Present only for a replicated server. */
+  readonly tolerances?: readonly WorkloadTolerance[];
   /** Whether the any-order simulator can be used. */
   readonly anyOrder: boolean;
   /** Whether the search makes short runs. They choose their own duration and faults, so the user must not have fixed those. */
@@ -103,18 +106,19 @@ export function spaceOf(
   const nodesMax =
     fixed.has('nodes') || base.roles ? nodeIdsOf(base).length : Math.max(...(sizes ?? [Number.POSITIVE_INFINITY]));
   const hasEnoughNodes = ({ nodesMin = 1 }: Nemesis): boolean => nodesMax >= nodesMin;
-  const tolerated = [...nemeses.values()].filter(
+  const applicable = [...nemeses.values()].filter(
     (nemesis) =>
       (!nemesis.onRequest || (system.kind !== 'state-machine' && isServerNemesis(nemesis))) &&
       !refuses(nemesis) &&
       hasEnoughNodes(nemesis) &&
-      tolerates({ system, guarantees }, [nemesis], properties) &&
       appliesToTarget(nemesis, setting),
   );
+  const tolerated = applicable.filter((nemesis) => tolerates({ system, guarantees }, [nemesis], properties));
   const offered = [...workloads.values()].filter(
     (each) => services.includes(each.service) && isSearched(each, system, base),
   );
   const checked = withGuarantees(offered, guarantees, setting);
+  const isReplicated = system.kind === 'server' && base.roles === undefined && system.peerPorts.length > 0;
   const anyOrder = tolerated.some(({ name }) => name === 'any-order');
   const chosenByShortRuns = ['nemesis', 'timeLimitMs', ...(anyOrder ? [] : ['nemesisIntervalMs', 'rate'])];
   return {
@@ -126,7 +130,8 @@ export function spaceOf(
     ),
     sessionWorkloads: checked.filter(({ keepsToNode }) => keepsToNode).map(({ name }) => name),
     hasPrimaries: system.kind === 'server' ? system.status !== undefined : system.kind === 'state-machine',
-    isReplicated: system.kind === 'server' && base.roles === undefined && system.peerPorts.length > 0,
+    isReplicated,
+    ...(isReplicated && !base.isScenario && { tolerances: tolerancesOf(system, checked, applicable, setting) }),
     operations: processes.operations,
     nemeses: tolerated.filter(({ alone }) => !alone).map(({ name }) => name),
     defaultNemeses: tolerated.filter(({ isStandard }) => isStandard).map(({ name }) => name),
@@ -278,6 +283,7 @@ export const nemesisByOption: Readonly<Partial<Record<OptionField, string>>> = {
   restart: 'kill',
   pause: 'pause',
   operation: 'operation',
+  upgradeTo: 'upgrade',
 };
 
 /** Chooses triggers, one-way partitions, and restart storms. Each option is set in at least half of the runs. */

@@ -7,6 +7,7 @@ import type { Random } from '../../harness/support/random.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { chooseSpec, chooseTuning, type SearchSpace, targetOptionsOf, withChosenOptions } from '../search/settings.ts';
 import { withBursts, withScheduleOf } from '../search/site-schedules.ts';
+import { spaceOfTurn } from '../search/tolerant-workloads.ts';
 import {
   isolationOf,
   loadWithOption,
@@ -225,4 +226,4 @@ class Series {
 
 /** @param number Counts the series from 0. */
 export const surveysOfSeries = (number: number, space: SearchSpace, random: Random): readonly Survey[] =>
-  new Series(number, space, random).surveys();
+  new Series(number, spaceOfTurn(space, number), random).surveys();

@@ -25,3 +25,7 @@ export interface CrashWindow {
   /** The node's last log lines before the crash, without routine ones. */
   readonly lastLogs: readonly string[];
 }
+
+/** Whether moving the crash has made the violation disappear. */
+export const isConfirmed = ({ earlier, later }: CrashWindow): boolean =>
+  earlier?.passes === true || later?.passes === true;

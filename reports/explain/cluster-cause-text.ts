@@ -1,6 +1,6 @@
 /** The explanation of a cluster's finding. It calls a crash the cause only if changing it has made the violation disappear. */
 
-import type { CrashWindow, MovedCrash } from '../../harness/causes/crash-window.ts';
+import { type CrashWindow, isConfirmed, type MovedCrash } from '../../harness/causes/crash-window.ts';
 import type { LogComparison } from '../../harness/causes/log-comparison.ts';
 import type { NodeEvent } from '../../harness/causes/node-event.ts';
 import type { UnsyncedWrites } from '../../harness/causes/unsynced-writes.ts';
@@ -37,14 +37,13 @@ function describeMove(moved: MovedCrash | undefined, direction: 'earlier' | 'lat
 
 function describeCrashWindow(window: CrashWindow): readonly string[] {
   const { node, fault, atNs, after, before, earlier, later, lastLogs } = window;
-  const isConfirmed = earlier?.passes === true || later?.passes === true;
   const crash = `${node} ${fault === 'kill' ? 'is killed' : 'loses power'} at ${displayTime(atNs)}`;
   return [
-    ...section(`${isConfirmed ? 'Cause: ' : ''}${crash}, directly after:`, [after]),
+    ...section(`${isConfirmed(window) ? 'Cause: ' : ''}${crash}, directly after:`, [after]),
     ...section('Its next file operation would have been:', before === undefined ? [] : [before]),
     ...describeMove(earlier, 'earlier'),
     ...describeMove(later, 'later'),
-    ...(isConfirmed ? [] : ['No experiment confirmed that the moment of the crash matters.']),
+    ...(isConfirmed(window) ? [] : ['No experiment confirmed that the moment of the crash matters.']),
     ...section(`Before the crash, ${node} logged:`, lastLogs),
   ];
 }
