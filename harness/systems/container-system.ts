@@ -360,8 +360,13 @@ export interface ThirdPartySystem extends Target {
   version?(endpoint: Endpoint, signal: AbortSignal): Promise<string | undefined>;
   /** Set if the target has never been run against the real system. Every run then carries a warning. */
   readonly untested?: true;
-  /** Returns the node's current role. It is polled about twice a second. Without it, faults cannot target primaries. */
-  status?(endpoint: Endpoint, signal: AbortSignal): Promise<MemberStatus>;
+  /**
+   * Returns the node's current role. It is polled about twice a second. Without it, faults cannot target primaries.
+   *
+   * @param polling If present, it is the same for all polls of one incarnation of the node, and aborts after the last of them. A
+   * connection may be kept until then.
+   */
+  status?(endpoint: Endpoint, signal: AbortSignal, polling?: AbortSignal): Promise<MemberStatus>;
   /**
    * Whether the system has converged after the heal, for example to one primary that all other nodes follow. It is
    * polled until it returns true, and then the final reads begin. A rejection counts as false.

@@ -360,12 +360,12 @@ export class SystemNode extends PodNode {
   async #pollStatus(incarnation: Incarnation): Promise<void> {
     const status = this.#system.status?.bind(this.#system);
     if (status === undefined) return;
+    const polling = new AbortController();
+    const ask = (signal: AbortSignal) => status(this.endpoint, signal, polling.signal);
     while (this.isCurrent(incarnation) && !this.#retired) {
       if (!this.paused) {
         const polledIncarnation = this.#incarnations;
-        const answer = await withTimeout(answerTimeoutMs, (signal) => status(this.endpoint, signal)).catch(
-          () => undefined,
-        );
+        const answer = await withTimeout(answerTimeoutMs, ask).catch(() => undefined);
         if (this.isCurrent(incarnation) && !this.paused && !this.#retired) {
           this.description = answer;
           if (answer !== undefined && polledIncarnation === this.#incarnations) {
@@ -377,5 +377,6 @@ export class SystemNode extends PodNode {
       }
       await this.#statusIntervals.wait();
     }
+    polling.abort();
   }
 }

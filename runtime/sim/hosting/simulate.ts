@@ -15,7 +15,7 @@ import { unmodelledFeaturesOf } from '../machine/unmodelled.ts';
 import { World, type WorldObserver } from '../machine/world.ts';
 import { install } from '../nodejs/install.ts';
 import { nodeSupportOf } from '../nodejs/node-support.ts';
-import { observeResources, routeProcessErrors } from '../nodejs/private/async-resources.ts';
+import { drainTicks, observeResources, routeProcessErrors } from '../nodejs/private/async-resources.ts';
 import { unlistTimeouts } from '../nodejs/private/timers.ts';
 import { isolateGlobals } from '../nodejs/programs/globals.ts';
 import { digestOfSources, loadedPathsOf } from '../nodejs/programs/modules.ts';
@@ -43,7 +43,13 @@ export function simulate<Result>(
       routeProcessErrors();
       afterBatch();
     };
-    const world = new World(seed, { progressed, afterEvent: unlistTimeouts, afterBatch: betweenBatches, issuing });
+    const world = new World(seed, {
+      progressed,
+      drain: drainTicks,
+      afterEvent: unlistTimeouts,
+      afterBatch: betweenBatches,
+      issuing,
+    });
     const undos = [isolateGlobals(), observeResources(), saveSharedObjects(), optimizeAsUsual];
     try {
       return await world.run(() => main(world));

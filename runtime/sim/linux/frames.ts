@@ -54,6 +54,8 @@ export const commands = [
   'shutDown',
   'close',
   'throttle',
+  /** A stream, and the one at the other end of its connection. Data then goes there without an event, for as long as it fits. */
+  'bypass',
   /** A stream, and the index in `streamStates`. */
   'setStreamState',
   /** The time, the time of the simulator's next event, and the wall clock's offset in microseconds. */

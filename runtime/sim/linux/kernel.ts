@@ -127,6 +127,7 @@ export class Kernel implements Channel {
     this.#forwardsFileChanges = forwardsFileChanges;
     this.#supervisor = Supervisor.acquire(this.#kernels.imageFolder);
     this.#owner = new Incarnation(machine);
+    this.#owner.isNative = true;
     // A step that threw has left the supervisor in the middle of a call.
     this.#owner.onEnd(() => runAs(undefined, () => this.#supervisor[this.#isInStep ? 'discard' : 'release']()));
     machine.onClockChange = () => {

@@ -50,6 +50,7 @@ const stallNs = 300_000;
 export const handlerTables = [socketCalls, timerCalls, factCalls, processCalls, schedulingCalls, fileCalls];
 
 export class NativeProgram extends Incarnation implements Supervised {
+  override isNative = true;
   readonly kernel: Kernel;
   readonly disk: NativeDisk;
   /** The program's id. Its standard input, output, and error are the next three. */

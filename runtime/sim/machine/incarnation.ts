@@ -56,6 +56,8 @@ export class Incarnation {
   readonly timing: Random;
   readonly startedNs: number;
   isAlive = true;
+  /** Whether its events run only the simulator's own code, on behalf of native programs. */
+  isNative = false;
   /** The number of sockets and requests that keep the process from exiting. */
   refs = 0;
   /** Whether it has TLS or HTTP/2 sessions, whose native code finishes its work in later turns of the real loop. */

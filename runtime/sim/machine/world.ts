@@ -1,6 +1,7 @@
 /**
  * The event loop of the Node.js simulator. Each event runs in a real immediate of its own, because Node drains all ticks
- * and microtasks between two immediates. No guess about quiescence is needed.
+ * and microtasks between two immediates. No guess about quiescence is needed. The events of native programs are far more
+ * frequent and need no async context, so they share an immediate with the next event.
  */
 
 import { setImmediate } from 'node:timers';
@@ -13,6 +14,9 @@ import { running } from './running.ts';
 /** The number of events between two turns of the real loop, in which the rest of the thread can run. */
 const batchSizeMax = 256;
 
+/** The most events in one immediate. */
+const sharedEventsMax = 16;
+
 /** The names of the streams of the scenario, and of the programs on the clients' machine. */
 const clientStream = /^scenario$|^(?:random|timing) clients /;
 
@@ -21,6 +25,8 @@ export interface WorldObserver {
   progressed(incarnation: Incarnation): void;
   /** Called after each event, once its ticks and microtasks have run. */
   afterEvent(): void;
+  /** Runs all pending ticks and microtasks. Without it, events do not share immediates. */
+  readonly drain?: (() => void) | undefined;
   /** Called outside the simulation, after each batch of events. */
   afterBatch(): void;
   /** Called whenever a line of the user's code starts some work, if steps are recorded. See `ProgramStep.issue`. */
@@ -173,6 +179,15 @@ export class World {
   }
 
   readonly #step = (): void => {
+    const { drain } = this.observer;
+    this.#runEvent();
+    for (let count = 1; count < sharedEventsMax && drain !== undefined && running.incarnation?.isNative; count++) {
+      drain();
+      this.#runEvent();
+    }
+  };
+
+  #runEvent(): void {
     this.#endEvent();
     if (this.#yields || this.#awaited !== undefined) return;
     if (this.#outcome !== undefined) for (const incarnation of this.incarnations) incarnation.end();
@@ -187,7 +202,7 @@ export class World {
     } catch (error) {
       this.fail(error);
     }
-  };
+  }
 
   /** Takes the next event from the queue, and returns whether it ran an incarnation's code. */
   #runNext(): boolean {

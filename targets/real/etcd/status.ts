@@ -27,8 +27,8 @@ interface DebugVariables {
  * Returns the role and the current term from Raft itself. The Status call has the term of the last applied entry, which
  * a stalled leader and its successor can both report.
  */
-export async function fetchRole(endpoint: Endpoint, signal: AbortSignal): Promise<MemberStatus> {
-  const variables = await getJson<DebugVariables>(endpoint, clientPort, '/debug/vars', signal);
+export async function fetchRole(endpoint: Endpoint, signal: AbortSignal, polling?: AbortSignal): Promise<MemberStatus> {
+  const variables = await getJson<DebugVariables>(endpoint, clientPort, '/debug/vars', signal, polling);
   const { raftState, lead, term } = variables['raft.status'];
   const primary = raftState === 'StateLeader';
   return { role: primary ? 'leader' : lead === '0' ? 'leaderless' : 'follower', term, primary };

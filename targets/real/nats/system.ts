@@ -64,8 +64,8 @@ export const nats = defineServer({
       firstElectionMs,
       'could not create the stream',
     ),
-  async status(endpoint, signal) {
-    const { cluster } = await streamOf(endpoint, signal);
+  async status(endpoint, signal, polling) {
+    const { cluster } = await streamOf(endpoint, signal, polling);
     const primary = cluster.leader === endpoint.node;
     return { role: primary ? 'leader' : 'follower', term: 0, primary };
   },
@@ -96,8 +96,8 @@ interface Account {
 type Details = { readonly account_details?: readonly Account[] };
 
 /** @see https://docs.nats.io/running-a-nats-service/nats_admin/monitoring */
-async function streamOf(endpoint: Endpoint, signal: AbortSignal): Promise<Stream> {
-  const details = await getJson<Details>(endpoint, monitoringPort, '/jsz?streams=true', signal);
+async function streamOf(endpoint: Endpoint, signal: AbortSignal, polling?: AbortSignal): Promise<Stream> {
+  const details = await getJson<Details>(endpoint, monitoringPort, '/jsz?streams=true', signal, polling);
   const streams = (details.account_details ?? []).flatMap((account) => account.stream_detail ?? []);
   const stream = streams.find(({ name }) => name === streamName);
   if (stream === undefined) throw new Error(`${endpoint.node} has no stream`);

@@ -253,6 +253,7 @@ export class TcpSocket extends Socket implements Receiver {
     if (bytes !== null) {
       this.#reportIfDiscarded();
       this.owner.kernel.send('send', [this.id], bytes);
+      this.#bypassIfLocal();
       return;
     }
     const connection = this.#connection as Connection;
@@ -268,6 +269,15 @@ export class TcpSocket extends Socket implements Receiver {
     connection.phase = 'failed';
     connection.end.close(false);
     this.#closeStream(isBrokenPipe ? 'EPIPE' : error);
+  }
+
+  /** No fault or hold affects a connection within one machine, so the supervisor can carry its data without ending a step. */
+  #bypassIfLocal(): void {
+    const { kernel } = this.owner;
+    const { end } = this.#connection as Connection;
+    const sender = end.peer?.receiver;
+    const isLocal = sender instanceof TcpSocket && sender.owner.kernel === kernel;
+    if (isLocal && end.hasReadAll) kernel.send('bypass', [sender.id, this.id]);
   }
 
   /** The end that sends the first FIN enters TIME_WAIT. */

@@ -20,6 +20,9 @@ static bool apply_general_command(const struct frame *frame, char *payload) {
     case THROTTLE:
       throttle_stream(first, second);
       return true;
+    case BYPASS:
+      bypass_simulator(first, second);
+      return true;
     case SET_STREAM_STATE:
       set_stream_state(first, second);
       return true;

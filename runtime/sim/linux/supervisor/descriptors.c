@@ -133,8 +133,23 @@ static bool is_socket_call(const struct thread *thread) {
   return number == SYS_recvfrom || number == SYS_recvmsg || number == SYS_sendto || number == SYS_sendmsg;
 }
 
+/* Returns the stream of a call that cannot wait and has no special flag, if that is known without `inspect`. Otherwise returns 0. */
+static int ordinary_stream_of(const struct thread *thread, int flags) {
+  int stream = flags & ~(MSG_DONTWAIT | MSG_NOSIGNAL) ? 0 : known_stream_of(thread);
+  if (stream == 0 || !is_stream_working(stream)) return 0;
+  note_stream_user(stream, thread, thread->call.arguments[0]);
+  return stream;
+}
+
+/* Makes `ordinary_stream_of` recognize the descriptor of a call that the kernel executes. */
+static void remember_if_ordinary(const struct thread *thread, const struct descriptor *descriptor) {
+  if (descriptor->stream != 0 && descriptor->flags & O_NONBLOCK) remember_stream(thread, descriptor->stream);
+}
+
 /* `buffer` is the first of the call's buffers. */
 static void receive(struct thread *thread, int flags, struct iovec buffer) {
+  int stream = ordinary_stream_of(thread, flags);
+  if (stream != 0 && can_ignore_read(stream, thread) && sender_length_address(thread) == 0) return proceed(thread);
   struct descriptor descriptor;
   if (!inspect(thread, flags, &descriptor)) return;
   note_stream_read(descriptor.stream, thread, descriptor.copy);
@@ -161,6 +176,7 @@ static void receive(struct thread *thread, int flags, struct iovec buffer) {
     finish_call(thread, read_terminal(thread, &descriptor, buffer));
   } else {
     notice_read(&descriptor);
+    if (stream == 0) remember_if_ordinary(thread, &descriptor);
     proceed(thread);
   }
   if (length_to_clear != 0 && !thread->is_in_call && result_in_registers(thread) >= 0) {
@@ -290,6 +306,11 @@ static bool is_forwarded_write(const struct descriptor *descriptor, int flags, b
 
 /* TCP ignores an address, whereas the Unix socket would reject it, so the supervisor performs such a write. */
 static void transmit(struct thread *thread, int flags, const struct buffers *buffers, bool has_address) {
+  int stream = has_address ? 0 : ordinary_stream_of(thread, flags);
+  if (stream != 0) {
+    note_stream_write(stream, thread);
+    return proceed(thread);
+  }
   struct descriptor descriptor;
   if (!inspect(thread, flags, &descriptor)) return;
   note_stream_write(descriptor.stream, thread);
@@ -309,6 +330,7 @@ static void transmit(struct thread *thread, int flags, const struct buffers *buf
   } else if (descriptor.blocks && !is_ready(&descriptor, POLLOUT)) {
     wait_until_ready(thread, &descriptor, POLLOUT);
   } else {
+    remember_if_ordinary(thread, &descriptor);
     proceed(thread);
   }
   close(descriptor.copy);

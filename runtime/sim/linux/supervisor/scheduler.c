@@ -39,6 +39,9 @@ static size_t call_count, call_capacity;
 /* The virtual time of the turns in this step. System calls and readings of the clock advance it. */
 static int64_t busy_time;
 
+/* Counts the periods in which neither a thread nor the simulator can change a descriptor. */
+SAVED static uint64_t period;
+
 /* Called when the simulator may have scheduled an event before the horizon. */
 void end_step_soon(void) {
   horizon = 0;
@@ -54,6 +57,11 @@ void suspend(struct thread *thread, enum wait_kind wait, int64_t wakes_at) {
 void wake(struct thread *thread) {
   unwatch_all(thread);
   thread->wait = NOT_WAITING;
+}
+
+/* Whether `was_ready` still holds for a thread that has just got its turn. */
+bool has_current_poll(const struct thread *thread) {
+  return thread->is_retry && thread->polled_in_period == period;
 }
 
 /* Lets the kernel execute the call as it is, which must not block. */
@@ -150,32 +158,46 @@ static void take_turn(struct thread *thread) {
   while (thread->id != 0 && thread->wait == NOT_WAITING && !thread->is_stopped) {
     if (thread->is_in_call) dispatch_call(thread);
     else if (!advance(thread) || ends_step) break;
+    period++;
   }
+  period++;
   thread->has_next_turn = false;
   switch_cpu_clocks(NULL);
   report_exits();
 }
 
-/* Exchanges data with the simulator's streams, and wakes the threads whose descriptors are ready. */
-static void poll_waiting_threads(void) {
+/* Polls `first`, and then the descriptors of all waiting threads. Returns the results, which are valid until the next call. */
+static const struct pollfd *poll_with_watched(struct pollfd first) {
   static struct pollfd *all;
   static size_t capacity;
-  size_t count = 0;
-  serve_streams();
-  notice_io_signals();
-  for (struct thread *thread = threads; thread != NULL; thread = thread->next) {
-    for (size_t i = 0; i < thread->watched_count; i++) {
-      if (count == capacity) all = resize(all, (capacity += 256) * sizeof *all);
-      all[count++] = thread->watched[i];
-    }
+  size_t count = 1;
+  for (const struct thread *thread = threads; thread != NULL; thread = thread->next) count += thread->watched_count;
+  if (all == NULL || count > capacity) all = resize(all, (capacity = 2 * count) * sizeof *all);
+  struct pollfd *next = all;
+  *next++ = first;
+  for (const struct thread *thread = threads; thread != NULL; thread = thread->next) {
+    for (size_t i = 0; i < thread->watched_count; i++) *next++ = thread->watched[i];
   }
-  int ready_count;
-  while ((ready_count = count == 0 ? 0 : poll(all, count, 0)) < 0) continue;
-  const struct pollfd *result = all;
-  for (struct thread *thread = threads; ready_count > 0 && thread != NULL; thread = thread->next) {
-    bool is_ready = false;
-    for (size_t i = 0; i < thread->watched_count; i++) is_ready |= result++->revents != 0;
-    if (is_ready) wake(thread);
+  while (poll(all, count, 0) < 0) continue;
+  return all;
+}
+
+/* Exchanges data with the simulator's streams, and wakes the threads whose descriptors are ready. */
+static void poll_waiting_threads(void) {
+  const struct pollfd *result;
+  for (;;) {
+    struct pollfd streams = serve_written_streams();
+    notice_io_signals();
+    result = poll_with_watched(streams);
+    if (result++->revents == 0) break;
+    serve_streams();
+  }
+  for (struct thread *thread = threads; thread != NULL; thread = thread->next) {
+    if (thread->watched_count == 0) continue;
+    thread->was_ready = false;
+    thread->polled_in_period = period;
+    for (size_t i = 0; i < thread->watched_count; i++) thread->was_ready |= result++->revents != 0;
+    if (thread->was_ready) wake(thread);
   }
 }
 
@@ -218,6 +240,7 @@ static int64_t run_quantum(void) {
 void run_until(int64_t next_event) {
   int64_t next;
   horizon = next_event;
+  period++;
   call_count = 0;
   busy_time = 0;
   ends_step = false;

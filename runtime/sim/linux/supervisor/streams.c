@@ -28,6 +28,8 @@ struct stream {
   /* The thread that last wrote to it, and the stream that this thread was serving. */
   pid_t writer;
   int served_stream;
+  /* The stream to which its data goes without passing through the simulator, or 0. */
+  int destination;
   bool is_throttled;
   bool has_read_end;
   bool shuts_down_when_sent;
@@ -44,6 +46,9 @@ static struct stream *streams;
 static int stream_capacity;
 static int events_fd;
 static char chunk[CHUNK_BYTES];
+
+/* Whether a program has written to a stream since they were served. It affects only the speed. */
+static bool has_stream_output;
 
 struct stream_address {
   sa_family_t family;
@@ -208,8 +213,14 @@ void note_stream_user(int id, const struct thread *thread, int number) {
   streams[id].user_fd = number;
 }
 
+/* Whether a read cannot change what is known about the request that the thread serves. */
+bool can_ignore_read(int id, const struct thread *thread) {
+  if (id == 0 || !streams[id].is_accepted || thread->interleaves_requests || thread->served_stream == id) return true;
+  return thread->has_waited_with_epoll && thread->served_stream == 0;
+}
+
 void note_stream_read(int id, struct thread *thread, int copy) {
-  if (id == 0 || !streams[id].is_accepted || thread->interleaves_requests || thread->served_stream == id) return;
+  if (can_ignore_read(id, thread)) return;
   int unread = 0;
   if (ioctl(copy, FIONREAD, &unread) < 0 || unread == 0) return;
   thread->interleaves_requests = thread->served_stream != 0 && streams[thread->served_stream].fd >= 0;
@@ -218,6 +229,7 @@ void note_stream_read(int id, struct thread *thread, int copy) {
 
 void note_stream_write(int id, struct thread *thread) {
   if (id == 0) return;
+  has_stream_output = true;
   if (thread->served_stream == id) thread->served_stream = 0;
   streams[id].writer = thread->id;
   streams[id].served_stream = thread->served_stream;
@@ -237,6 +249,11 @@ void note_wait(struct thread *thread) {
 static int served_stream_of(const struct stream *stream) {
   const struct thread *writer = stream->served_stream == 0 ? NULL : find_thread(stream->writer);
   return writer != NULL && writer->waits_for_responses ? stream->served_stream : 0;
+}
+
+/* Whether the Unix socket reads and writes just as the TCP socket would. */
+bool is_stream_working(int id) {
+  return streams[id].state == CONNECTED && streams[id].fd >= 0 && streams[id].error == 0;
 }
 
 /* A descriptor that is not a stream counts as connected, because the kernel handles its reads and writes. */
@@ -347,6 +364,19 @@ void throttle_stream(int id, bool is_throttled) {
   if (streams[id].fd >= 0) update_interest(id, EPOLL_CTL_MOD);
 }
 
+/* The simulator has no data of this stream left, so none can be overtaken, unless the supervisor still has some. */
+void bypass_simulator(int id, int destination) {
+  if (streams[destination].unsent_length == 0) streams[id].destination = destination;
+}
+
+/* Returns the number of bytes that the destination has taken. The simulator handles a full buffer and a closed end. */
+static size_t deliver_directly(struct stream *stream, const char *bytes, size_t length) {
+  if (stream->destination == 0) return 0;
+  ssize_t count = write(streams[stream->destination].fd, bytes, length);
+  if (count < (ssize_t)length) stream->destination = 0;
+  return count < 0 ? 0 : count;
+}
+
 /* Passes on everything that the program has written, and reports if it has shut down or closed its end. */
 static void drain(int id, bool is_closed) {
   struct stream *stream = &streams[id];
@@ -355,6 +385,7 @@ static void drain(int id, bool is_closed) {
     count = read(stream->fd, chunk, sizeof chunk);
     size_t skipped = count < 0 ? 0 : (size_t)count < stream->filler_length ? (size_t)count : stream->filler_length;
     stream->filler_length -= skipped;
+    if (count > (ssize_t)skipped) skipped += deliver_directly(stream, chunk + skipped, count - skipped);
     if (count > (ssize_t)skipped) {
       send_event(RECEIVED, id, served_stream_of(stream), shared->now, chunk + skipped, count - skipped);
     }
@@ -367,19 +398,30 @@ static void drain(int id, bool is_closed) {
   else update_interest(id, EPOLL_CTL_MOD);
 }
 
-void serve_streams(void) {
+/* Returns whether any stream was ready. Others may be ready afterwards. */
+static bool serve_ready_streams(void) {
   struct epoll_event ready[256];
-  int count;
-  while ((count = epoll_wait(events_fd, ready, COUNT(ready), 0)) > 0) {
-    for (int i = 0; i < count; i++) {
-      int id = ready[i].data.u32;
-      if (ready[i].events & EPOLLOUT) {
-        send_unsent(id);
-        if (streams[id].unsent_length == 0) report_congestion(id);
-      }
-      if (ready[i].events & ~EPOLLOUT) drain(id, ready[i].events & (EPOLLHUP | EPOLLERR));
+  int count = epoll_wait(events_fd, ready, COUNT(ready), 0);
+  for (int i = 0; i < count; i++) {
+    int id = ready[i].data.u32;
+    if (ready[i].events & EPOLLOUT) {
+      send_unsent(id);
+      if (streams[id].unsent_length == 0) report_congestion(id);
     }
+    if (ready[i].events & ~EPOLLOUT) drain(id, ready[i].events & (EPOLLHUP | EPOLLERR));
   }
+  has_stream_output = false;
+  return count > 0;
+}
+
+void serve_streams(void) {
+  while (serve_ready_streams()) continue;
+}
+
+/* Serves what programs are known to have written. Returns an entry for poll(2) that is ready if there is more to serve. */
+struct pollfd serve_written_streams(void) {
+  if (has_stream_output) serve_ready_streams();
+  return (struct pollfd){events_fd, POLLIN, 0};
 }
 
 void transfer_streams(void) {

@@ -135,6 +135,9 @@ struct thread {
   /* The supervisor's copies of the descriptors that end the wait. */
   struct pollfd *watched;
   size_t watched_count;
+  /* The result of the last poll of those descriptors. See `has_current_poll`. */
+  bool was_ready;
+  uint64_t polled_in_period;
 
   struct thread *next;
 };
@@ -144,7 +147,7 @@ enum command {
   BEGIN, CONFIGURE, YIELD_AT, REPORT_PATHS, MOUNT, MOUNT_PROJECT, MAKE_READ_ONLY, DEFER_COPIES,
   BECOME_CONTAINER, ENTER_IMAGE, SET_USER, SET_OWNERS, DESCRIBE_FILE, SHARE_PATHS,
   FOLLOW, INHERIT_TIMES, START, KILL, SIGNAL, PAUSE, SEND, SHUT_DOWN, CLOSE,
-  THROTTLE, SET_STREAM_STATE, RUN, SAVE, RESTORE, END,
+  THROTTLE, BYPASS, SET_STREAM_STATE, RUN, SAVE, RESTORE, END,
   READ_MEMORY, WRITE_MEMORY, SET_ARGUMENT, EXECUTE, OPEN_STREAM, CONSUME, ATTACH_STREAM, REPLACE_STREAM,
   TAKE_STREAM_ERROR, IS_STREAM_OPEN, DESCRIBE_THREAD, DESCRIBE_CREDENTIALS, CHANGE_THREAD_SETTING, RETURN, PROCEED, WAIT
 };
@@ -399,6 +402,10 @@ bool take_stop_signals(struct thread *thread, uint64_t signals);
 void stop_process(struct thread *stopped);
 void continue_process(const struct thread *leader);
 
+/* known-streams.c */
+int known_stream_of(const struct thread *thread);
+void remember_stream(const struct thread *thread, int stream);
+
 /* logs.c */
 void follow_pipe(int fd);
 void follow_file(const char *path);
@@ -466,6 +473,7 @@ void run_until(int64_t horizon);
 void end_step_soon(void);
 void suspend(struct thread *thread, enum wait_kind wait, int64_t wakes_at);
 void wake(struct thread *thread);
+bool has_current_poll(const struct thread *thread);
 handler handle_yield, proceed;
 void count_idle_call(struct thread *thread);
 
@@ -509,6 +517,8 @@ void note_stream_user(int id, const struct thread *thread, int number);
 void note_stream_read(int id, struct thread *thread, int copy);
 void note_stream_write(int id, struct thread *thread);
 void note_wait(struct thread *thread);
+bool can_ignore_read(int id, const struct thread *thread);
+bool is_stream_working(int id);
 enum stream_state stream_state_of(int id);
 void set_stream_state(int id, enum stream_state state);
 bool overrides_stream_read(int id, int copy, int flags, long *result);
@@ -518,7 +528,9 @@ void send_to_stream(int id, const char *bytes, size_t length);
 void shut_down_stream(int id);
 void close_stream(int id, int error);
 void throttle_stream(int id, bool is_throttled);
+void bypass_simulator(int id, int destination);
 void serve_streams(void);
+struct pollfd serve_written_streams(void);
 
 /* thread-info.c */
 /* The reply to DESCRIBE_THREAD. */

@@ -256,6 +256,11 @@ export class ConnectionEnd {
     return this.#isShutDown && this.#outbox.segments.length === 0;
   }
 
+  /** Whether the receiver has got everything that the peer has sent. */
+  get hasReadAll(): boolean {
+    return this.#inbox.length === 0 && this.peer !== undefined && this.peer.#outbox.segments.length === 0;
+  }
+
   get isOpen(): boolean {
     return !this.#isClosed && this.#error === undefined;
   }

@@ -57,6 +57,9 @@ export function observeResources(): () => void {
   };
 }
 
+/** The function that Node itself calls between two immediates, if this release offers it. */
+export const drainTicks: (() => void) | undefined = (process as Untyped)._tickCallback;
+
 let routingEmit: unknown;
 
 /**
