@@ -33,9 +33,10 @@ async function load([command, ...args]: readonly string[]): Promise<Program> {
   const name = command === 'check' ? 'check' : command === 'test' || isTarget(command) ? 'run' : undefined;
   // The scripts are minified, so their stack traces are of no use.
   if (name !== undefined && process.env.FTEST_DEBUG !== '1') {
-    // Each format has its own reader, and a cache holds only the code that has run.
+    // Each format and each runtime has its own code, and a cache holds only the code that has run.
     const format = /\.(jsonl?|edn|csv|txt|log)(?: |$)/.exec(args.join(' '))?.[1] ?? 'other';
-    const cacheLocation = { folder, name: name === 'check' ? `check-${format}` : name };
+    const runtime = args.some((word) => word.startsWith('--runtime')) ? 'chosen-runtime' : 'default-runtime';
+    const cacheLocation = { folder, name: `${name}-${name === 'check' ? format : runtime}` };
     const script = loadScript<Program>(fileURLToPath(new URL(`${name}.cjs`, import.meta.url)), cacheLocation, {
       './commands/check/check.js': () => import('./commands/check/check.ts'),
       './commands/run.js': () => import('./commands/run.ts'),

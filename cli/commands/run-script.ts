@@ -1,11 +1,11 @@
 /**
- * `ftest TARGET` as the cached script runs it. Objects must not cross between bundles, so only simulations of reference
+ * `ftest TARGET` as the cached script runs it. Objects must not cross between bundles, so only simulations of built-in
  * targets run here. Everything else, including any test with a config file, runs in the library's bundle.
  */
 import { existsSync } from 'node:fs';
 import { defaultConfigNames } from '../../engine/config/config.ts';
 import type { GivenOptions } from '../../engine/options/table.ts';
-import { fullTargetName } from '../../engine/registry.ts';
+import { builtInTargets, fullTargetName } from '../../engine/registry.ts';
 import { withOptimizer } from '../../harness/support/optimizer.ts';
 import { targets } from '../../targets/reference/index.ts';
 import { runCommand as runHere } from './run.ts';
@@ -17,17 +17,28 @@ const plainOptions: ReadonlySet<string> = new Set<keyof GivenOptions<'test'>>([
   ...(['store', 'report', 'junit', 'json', 'quiet'] as const),
 ]);
 
+/** The further options of a server that do not, with `--runtime sim`. */
+const serverOptions: ReadonlySet<string> = new Set<keyof GivenOptions<'test'>>([
+  'runtime',
+  'programDir',
+  'targetOption',
+]);
+
 /** Twice the default test. A longer simulation gains from the full optimizer. */
 const shortRunOpsMax = 12_000;
 const shortRunFlags = { 'interrupt-budget': 600_000, 'max-inlined-bytecode-size-cumulative': 100 };
 
 export const runCommand: typeof runHere = async (args, options) => {
   const { runs, forMs, timeLimitMs = 60_000, rate = 100 } = options;
-  const isPlain = Object.entries(options).every(([name, value]) => value === undefined || plainOptions.has(name));
-  const isReferenceTarget = targets.has(fullTargetName(args[0] ?? ''));
-  if (!isPlain || !isReferenceTarget || defaultConfigNames.some((name) => existsSync(name))) {
+  const target = fullTargetName(args[0] ?? '');
+  const isSimulatedServer = builtInTargets.get(target)?.kind === 'server' && options.runtime === 'sim';
+  const isPlain = Object.entries(options).every(
+    ([name, value]) => value === undefined || plainOptions.has(name) || (isSimulatedServer && serverOptions.has(name)),
+  );
+  if (!isPlain || !(isSimulatedServer || targets.has(target)) || defaultConfigNames.some((name) => existsSync(name))) {
     return (await import('./run.ts')).runCommand(args, options);
   }
+  if (isSimulatedServer) return runHere(args, options);
   const isShort = (runs ?? forMs) === undefined && (timeLimitMs / 1000) * rate <= shortRunOpsMax;
   return withOptimizer(isShort ? shortRunFlags : {}, () => runHere(args, options));
 };

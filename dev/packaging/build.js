@@ -174,13 +174,33 @@ const onlyRun = {
   name: 'only-run',
   setup({ onResolve }) {
     const elsewhere =
-      /^(cli\/commands\/|runtime\/(?!sim\/(?:timed|any-order)\/)|engine\/fleet\/|engine\/simulator\/in-worker|index\.ts)/;
+      /^(cli\/commands\/|runtime\/(?!sim\/(?:timed|any-order|linux\/checkpoint)\/)|engine\/fleet\/|index\.ts)/;
     onResolve({ filter: /\.ts$/ }, ({ path, kind, resolveDir }) => {
       if (kind !== 'dynamic-import') return undefined;
       if (path === './commands/run.ts') return { path: join(root, 'cli/commands/run-script.ts') };
       const file = join(resolveDir, path);
       return elsewhere.test(relative(root, file).replaceAll(sep, '/')) ? fromScript(file) : undefined;
     });
+  },
+};
+
+/** Includes all that the simulation of a built-in target may import. */
+const onlySimulator = {
+  name: 'only-simulator',
+  setup({ onResolve, onLoad }) {
+    const elsewhere = /^(runtime\/(?:real|compose)\/|engine\/spec\/image-finder|index\.ts)/;
+    onResolve({ filter: /\.ts$/ }, ({ path, kind, resolveDir }) => {
+      const file = join(resolveDir, path);
+      const isElsewhere = kind === 'dynamic-import' && elsewhere.test(relative(root, file).replaceAll(sep, '/'));
+      return isElsewhere ? fromScript(file) : undefined;
+    });
+    // The simulator patches built-in modules, so it needs the modules themselves, and not the lazy ones of a script.
+    onResolve({ filter: /^node:/ }, ({ path, kind }) =>
+      kind === 'import-statement' ? { path, namespace: 'real-builtin' } : undefined,
+    );
+    onLoad({ filter: /^/, namespace: 'real-builtin' }, ({ path }) => ({
+      contents: `module.exports = process.getBuiltinModule('${path}')`,
+    }));
   },
 };
 
@@ -198,13 +218,12 @@ async function buildLauncher() {
 }
 
 /** Builds a script in the form that harness/support/cached-script.ts loads. `output` must be one folder deep in dist/. */
-async function buildScript(entry, output, selection) {
+async function buildScript(entry, output, selection, { minify = true } = {}) {
   const { outputFiles, metafile } = await build({
     ...forNode,
     entryPoints: [entry],
     format: 'cjs',
-    minify: true,
-    lineLimit: 200,
+    ...(minify && { minify, lineLimit: 200 }),
     define: { 'import.meta.url': 'scriptUrl' },
     external: [...installed, 'ftest'],
     plugins: [selection, separateViews, ownPlace, requiredBuiltins],
@@ -255,6 +274,8 @@ await buildLauncher();
 await buildScript('cli/execute.ts', 'cli/check.cjs', onlyCheck);
 await buildScript('cli/execute.ts', 'cli/run.cjs', onlyRun);
 await buildScript('engine/worker-jobs.ts', 'engine/worker-jobs.cjs', onlyRun);
+// The errors of clients become part of a history, and may name classes and functions.
+await buildScript('engine/simulator/serve.ts', 'engine/simulator.cjs', onlySimulator, { minify: false });
 inputs.push(...(await bundleDocker(root, 'dist/vendor/docker.cjs')));
 await buildAssertions();
 await buildCommonJsEntries();

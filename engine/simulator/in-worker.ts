@@ -6,14 +6,16 @@
 import { statSync } from 'node:fs';
 import { isMainThread, Worker } from 'node:worker_threads';
 import { ProgramHung } from '../../harness/diagnostics/failures.ts';
+import { specOptions } from '../../harness/options/spec-options.ts';
 import type { Execution, Session } from '../../harness/run/interfaces.ts';
 import { stepLimitS } from '../../harness/run/step-limit.ts';
 import { maskSecrets, registerSecret } from '../../harness/secrets/secrets.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { unpackError, workerLimits } from '../../harness/support/worker-pool.ts';
 import { currentImageFolder } from '../../runtime/sim/linux/checkpoint/image-folder.ts';
 import { builtFile } from '../built-file.ts';
 import { sharedInputs } from '../spec/shared-inputs.ts';
-import { progressSlots, type Reply, type Request } from './messages.ts';
+import { progressSlots, type Reply, type Request, type WorkerSettings } from './messages.ts';
 import { checkEveryMs, cpuMsOf, stepTimer } from './stall.ts';
 
 interface Simulator {
@@ -33,6 +35,13 @@ const idle = new Map<Simulator, { readonly key: string; readonly expiry: NodeJS.
 /** The workers that have a run, with the same conditions. */
 const busy = new Map<Simulator, string>();
 
+/** Whether the spec has only built-in parts and installed programs, for which the cached script has all the code. */
+function usesScript(spec: TestSpec): boolean {
+  const { compose, image, dockerfile, upgradeTo } = specOptions(spec);
+  const others = [spec.config, spec.program, spec.trial, compose, image, dockerfile, upgradeTo];
+  return others.every((each) => each === undefined) && process.env.FTEST_DEBUG !== '1';
+}
+
 /**
  * A worker loads its config file once, which may read the worker's copy of the environment. It must enable coverage
  * before it compiles any of the program.
@@ -46,17 +55,18 @@ function reuseKeyOf({ test: { spec }, journal }: Session): string {
     configModifiedMs,
     sharedInputs().revision,
     journal.covered !== undefined,
+    usesScript(spec),
   ]);
 }
 
-function acquireSimulator(key: string): Simulator {
+function acquireSimulator(key: string, spec: TestSpec): Simulator {
   for (const [simulator, entry] of idle) {
     if (entry.key !== key || simulator.worker.threadId === -1) continue;
     clearTimeout(entry.expiry);
     idle.delete(simulator);
     return simulator;
   }
-  return startSimulator();
+  return startSimulator(spec);
 }
 
 function releaseSimulator(simulator: Simulator, key: string): void {
@@ -69,16 +79,17 @@ function releaseSimulator(simulator: Simulator, key: string): void {
   idle.set(simulator, { key, expiry });
 }
 
-function startSimulator(): Simulator {
+function startSimulator(spec: TestSpec): Simulator {
   const progress = new Int32Array(new SharedArrayBuffer(4 * Object.keys(progressSlots).length));
-  const options = { resourceLimits: workerLimits, execArgv: [], workerData: progress };
+  const workerData: WorkerSettings = { progress, usesScript: usesScript(spec) };
+  const options = { resourceLimits: workerLimits, execArgv: [], workerData };
   // An idle worker can fail only through stray work of a config file, and the next run then starts another.
   return { worker: new Worker(builtFile('engine/simulator/worker.js'), options).on('error', () => {}), progress };
 }
 
 export async function executeInWorker(session: Session): Promise<Execution> {
   const key = reuseKeyOf(session);
-  const simulator = acquireSimulator(key);
+  const simulator = acquireSimulator(key, session.test.spec);
   busy.set(simulator, key);
   const finalReply = await lastReplyOf(simulator, session)
     .catch(async (error: unknown) => {

@@ -41,3 +41,10 @@ export interface Reply {
 
 /** The shared counters: the pieces of work begun, the running node's index or -1 for the clients, and the thread's id. */
 export const progressSlots = { count: 0, node: 1, thread: 2 } as const;
+
+export interface WorkerSettings {
+  /** The counters of `progressSlots`. */
+  readonly progress: Int32Array;
+  /** Whether the worker loads the cached script, which can only run built-in targets. */
+  readonly usesScript: boolean;
+}

@@ -1,85 +1,18 @@
-/** The worker thread that simulates Node.js programs. It resolves each spec itself and streams the journal back. */
+/**
+ * The entry point of the thread that simulates programs. Loading the simulator costs as much as several simulated seconds of a cluster, so
+ * built-in targets use a script whose compiled code is cached. Objects must not cross between bundles, so a config file needs the library.
+ */
+import { fileURLToPath } from 'node:url';
+import { workerData } from 'node:worker_threads';
+import { loadScript } from '../../harness/support/cached-script.ts';
+import { builtFile } from '../built-file.ts';
+import type { WorkerSettings } from './messages.ts';
 
-import { parentPort, workerData } from 'node:worker_threads';
-import type { Execution, Journal } from '../../harness/run/interfaces.ts';
-import { interpret } from '../../harness/run/run.ts';
-import { registeredSecrets } from '../../harness/secrets/secrets.ts';
-import { resolveTest } from '../../harness/spec/resolved-test.ts';
-import { packError } from '../../harness/support/worker-pool.ts';
-import { executePrograms } from '../../runtime/sim/hosting/execute.ts';
-import { CodeCoverage } from '../../runtime/sim/nodejs/code-coverage.ts';
-import { cachedRegistryOf, publicModule } from '../config/config.ts';
-import { type Entry, progressSlots, type Reply, type Request } from './messages.ts';
-import { currentThreadId } from './stall.ts';
-
-const port = parentPort;
-if (port === null) throw new Error('engine/simulator/worker.ts runs as a worker thread only');
-const progress = workerData as Int32Array;
-progress[progressSlots.thread] = currentThreadId();
-
-/** Entries are sent in batches, but soon enough for the live view. */
-const sendEveryMs = 50;
-
-let interruption = new AbortController();
-const entries: Entry[] = [];
-let sentAtMs = 0;
-let coverage: CodeCoverage | undefined;
-
-function send(finalFields?: Omit<Reply, 'entries' | 'secrets'>): void {
-  sentAtMs = performance.now();
-  port?.postMessage({ entries: entries.splice(0), secrets: registeredSecrets(), ...finalFields } satisfies Reply);
+if ((workerData as WorkerSettings).usesScript) {
+  const cache = { folder: fileURLToPath(builtFile('compiled')), name: 'simulator' };
+  const script = loadScript<typeof import('./serve.ts')>(fileURLToPath(builtFile('engine/simulator.cjs')), cache);
+  // A worker is terminated without notice, so it cannot wait until its end.
+  script.exports.serve(script.save);
+} else {
+  (await import('./serve.ts')).serve();
 }
-
-async function execute({
-  spec,
-  messagesFromMs,
-  imageFolder,
-  explains,
-  recordsSites,
-  recordsInputs,
-  start,
-}: Exclude<Request, string>): Promise<Execution> {
-  const { signal } = interruption;
-  const test = resolveTest(spec, await cachedRegistryOf(spec));
-  const journal: Journal = {
-    record: (op) => void entries.push({ op }),
-    log: (...log) => void entries.push({ log }),
-    nodeChanged: (change) => void entries.push({ change }),
-    counted: (counts) => void entries.push({ counts }),
-    announce: (notice) => void entries.push({ notice }),
-    flush() {},
-    messagesFromMs,
-    // The steps, the sites, and the inputs are sent with the execution.
-    programSteps: explains ? () => {} : undefined,
-    inputs: recordsInputs ? () => {} : undefined,
-    visited: recordsSites ? () => {} : undefined,
-  };
-  const { messages: log, ...execution } = await executePrograms(
-    { test, journal, signal, ...start, begin: (view) => interpret(test, view, journal) },
-    {
-      ftest: spec.config === undefined ? undefined : await publicModule(),
-      imageFolder,
-      announce: (announced) => void entries.push({ announced }),
-      progressed({ machine }) {
-        progress[progressSlots.count] = (progress[progressSlots.count] as number) + 1;
-        progress[progressSlots.node] = test.nodeIds.indexOf(machine.id);
-      },
-      afterBatch() {
-        if (performance.now() - sentAtMs >= sendEveryMs) send();
-      },
-    },
-  );
-  // A clone would lose the log's getters.
-  return log === undefined ? execution : { ...execution, messages: { ...log, places: log.places, types: log.types } };
-}
-
-port.on('message', async (request: Request) => {
-  if (request === 'interrupt') return interruption.abort();
-  interruption = new AbortController();
-  try {
-    if (request.covers) coverage ??= new CodeCoverage();
-    send({ execution: await execute(request), covered: coverage?.take(request.covers) });
-  } catch (error) {
-    send({ error: packError(error), covered: coverage?.take(request.covers) });
-  }
-});

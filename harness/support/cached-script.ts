@@ -22,7 +22,7 @@ interface CacheLocation {
   readonly name: string;
 }
 
-/** The files that a script may import, by its name for them. V8 does not let a cached script use `import()` itself. */
+/** The files of ftest that a script may import, by its name for them. V8 does not let a cached script use `import()` itself. */
 type Imports = Readonly<Record<string, () => Promise<object>>>;
 
 /**
@@ -82,7 +82,9 @@ export function loadScript<Exports>(
     if (!cachedData.equals(bytes.subarray(middle))) return undefined;
     return { cpuS: bytes.readDoubleLE(hashLength), cachedData };
   });
-  const script = new Script(source, { filename: file, ...(cache && { cachedData: cache.cachedData }) });
+  // Stack traces name ES modules by their URLs too, and the simulator recognizes its own frames by that.
+  const url = process.getBuiltinModule('node:url').pathToFileURL(file).href;
+  const script = new Script(source, { filename: url, ...(cache && { cachedData: cache.cachedData }) });
   const isCached = cache !== undefined && script.cachedDataRejected !== true;
 
   let savedCpuS = isCached ? cache.cpuS : 0;
@@ -111,9 +113,9 @@ export function loadScript<Exports>(
     }
   };
 
-  const url = process.getBuiltinModule('node:url').pathToFileURL(file).href;
   const module = { exports: {} as Exports };
-  const importExternal = async (id: string): Promise<object> => process.getBuiltinModule(id) ?? imports[id]!();
+  const importExternal = async (id: string): Promise<object> =>
+    process.getBuiltinModule(id) ?? (id.startsWith('.') ? imports[id]!() : import(id));
   const require = (id: string): object =>
     id.startsWith('node:') ? requireBuiltin(id) : process.getBuiltinModule('node:module').createRequire(file)(id);
   script.runInThisContext()(module, require, importExternal, url);

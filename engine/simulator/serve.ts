@@ -1,0 +1,90 @@
+/** The work of the thread that simulates programs. It resolves each spec itself and streams the journal back. */
+
+import { parentPort, workerData } from 'node:worker_threads';
+import type { Execution, Journal } from '../../harness/run/interfaces.ts';
+import { interpret } from '../../harness/run/run.ts';
+import { registeredSecrets } from '../../harness/secrets/secrets.ts';
+import { resolveTest } from '../../harness/spec/resolved-test.ts';
+import { packError } from '../../harness/support/worker-pool.ts';
+import { executePrograms } from '../../runtime/sim/hosting/execute.ts';
+import { CodeCoverage } from '../../runtime/sim/nodejs/code-coverage.ts';
+import { cachedRegistryOf, publicModule } from '../config/config.ts';
+import { type Entry, progressSlots, type Reply, type Request, type WorkerSettings } from './messages.ts';
+import { currentThreadId } from './stall.ts';
+
+const port = parentPort;
+if (port === null) throw new Error('engine/simulator/serve.ts runs as a worker thread only');
+const { progress } = workerData as WorkerSettings;
+progress[progressSlots.thread] = currentThreadId();
+
+/** Entries are sent in batches, but soon enough for the live view. */
+const sendEveryMs = 50;
+
+let interruption = new AbortController();
+const entries: Entry[] = [];
+let sentAtMs = 0;
+let coverage: CodeCoverage | undefined;
+
+function send(finalFields?: Omit<Reply, 'entries' | 'secrets'>): void {
+  sentAtMs = performance.now();
+  port?.postMessage({ entries: entries.splice(0), secrets: registeredSecrets(), ...finalFields } satisfies Reply);
+}
+
+async function execute({
+  spec,
+  messagesFromMs,
+  imageFolder,
+  explains,
+  recordsSites,
+  recordsInputs,
+  start,
+}: Exclude<Request, string>): Promise<Execution> {
+  const { signal } = interruption;
+  const test = resolveTest(spec, await cachedRegistryOf(spec));
+  const journal: Journal = {
+    record: (op) => void entries.push({ op }),
+    log: (...log) => void entries.push({ log }),
+    nodeChanged: (change) => void entries.push({ change }),
+    counted: (counts) => void entries.push({ counts }),
+    announce: (notice) => void entries.push({ notice }),
+    flush() {},
+    messagesFromMs,
+    // The steps, the sites, and the inputs are sent with the execution.
+    programSteps: explains ? () => {} : undefined,
+    inputs: recordsInputs ? () => {} : undefined,
+    visited: recordsSites ? () => {} : undefined,
+  };
+  const { messages: log, ...execution } = await executePrograms(
+    { test, journal, signal, ...start, begin: (view) => interpret(test, view, journal) },
+    {
+      ftest: spec.config === undefined ? undefined : await publicModule(),
+      imageFolder,
+      announce: (announced) => void entries.push({ announced }),
+      progressed({ machine }) {
+        progress[progressSlots.count] = (progress[progressSlots.count] as number) + 1;
+        progress[progressSlots.node] = test.nodeIds.indexOf(machine.id);
+      },
+      afterBatch() {
+        if (performance.now() - sentAtMs >= sendEveryMs) send();
+      },
+    },
+  );
+  // A clone would lose the log's getters.
+  return log === undefined ? execution : { ...execution, messages: { ...log, places: log.places, types: log.types } };
+}
+
+/** @param beforeLastReply Called after each run, while the thread that has started this one still waits for it. */
+export function serve(beforeLastReply = (): void => {}): void {
+  port?.on('message', async (request: Request) => {
+    if (request === 'interrupt') return interruption.abort();
+    interruption = new AbortController();
+    try {
+      if (request.covers) coverage ??= new CodeCoverage();
+      const execution = await execute(request);
+      beforeLastReply();
+      send({ execution, covered: coverage?.take(request.covers) });
+    } catch (error) {
+      send({ error: packError(error), covered: coverage?.take(request.covers) });
+    }
+  });
+}
