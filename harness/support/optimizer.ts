@@ -5,6 +5,10 @@ import { setFlagsFromString } from 'node:v8';
 const defaults = {
   /** A function is optimized after a few times this many bytes of its bytecode have run. */
   'interrupt-budget': 67_584,
+  /** It must use up that budget once more for each such number of bytes in its bytecode. */
+  'bytecode-size-allowance-per-tick': 150,
+  /** A function up to this size is optimized when it first uses up its budget. */
+  'max-bytecode-size-for-early-opt': 81,
   'max-inlined-bytecode-size-cumulative': 920,
   /** The growth of the old generation between two collections. With 0, V8 chooses it. */
   'heap-growing-percent': 0,
@@ -29,10 +33,19 @@ export async function withOptimizer<Result>(flags: Flags, work: () => Promise<Re
 const simulationFlags = {
   /** Most of the simulator's functions run too rarely in a short simulation to repay their optimization. */
   simulator: { 'interrupt-budget': 200_000 },
-  /** Each step of a native program displaces the simulator from the processor's caches, which slows unoptimized code the most. */
-  busySimulator: { 'interrupt-budget': 12_000 },
+  /**
+   * Each step of a native program displaces the simulator from the processor's caches, which slows unoptimized code the most. A
+   * function of any size is optimized after a few thousand calls, which includes those of each step, but not those of each op.
+   */
+  busySimulator: {
+    'interrupt-budget': 12_000,
+    'bytecode-size-allowance-per-tick': 6,
+    'max-bytecode-size-for-early-opt': 0,
+    'max-inlined-bytecode-size-cumulative': 300,
+    'heap-growing-percent': 300,
+  },
   /** The code of Node.js programs is evaluated again in each run. */
-  programs: { 'interrupt-budget': 2_000_000 },
+  programs: { ...defaults, 'interrupt-budget': 2_000_000 },
   /** Hundreds of short runs make a thousand functions warm but none hot, and each leaves garbage in a small old generation. */
   trials: { 'interrupt-budget': 50_000, 'max-inlined-bytecode-size-cumulative': 0, 'heap-growing-percent': 300 },
 } satisfies Record<string, Flags>;

@@ -3,7 +3,7 @@
 import { optimizeFor } from '../../../harness/support/optimizer.ts';
 
 /** After this many steps of native programs on one thread, the command is long enough to repay the simulator's optimization. */
-const busyStepsMin = 4000;
+const busyStepsMin = 1000;
 
 let nativeSteps = 0;
 

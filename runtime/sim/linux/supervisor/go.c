@@ -15,16 +15,19 @@ bool is_go_monitor_sleep(int64_t duration) {
 }
 
 /*
- * The monitor thread hands on the goroutines of a thread that is blocked or computes. Returns how much longer it may sleep,
- * which is 0 unless the process has a poller and all of its other threads are idle or about to run.
+ * The monitor thread hands on the goroutines of a thread that is blocked or computes. Returns how much longer it may sleep.
+ * That is 0 unless the process has a poller, and either no thread is blocked, or only one is and another can do its work.
  */
 int64_t go_monitor_delay(const struct thread *monitor) {
-  bool has_poller = false;
+  bool has_poller = false, has_free_thread = false;
+  int blocked_count = 0;
   for (const struct thread *thread = threads; thread != NULL; thread = thread->next) {
     if (thread == monitor || thread->leader != monitor->leader) continue;
     has_poller |= thread->has_polled_as_go;
-    bool is_idle = thread->wait == AWAITS_FUTEX || (thread->wait == AWAITS_EVENT && is_go_poller(thread));
-    if (!is_idle && thread->wait != NOT_WAITING) return 0;
+    if (thread->wait == NOT_WAITING || (thread->wait == AWAITS_EVENT && is_go_poller(thread))) has_free_thread = true;
+    else if (thread->wait != AWAITS_FUTEX) blocked_count++;
   }
-  return has_poller ? MONITOR_DELAY : 0;
+  if (!has_poller) return 0;
+  if (blocked_count == 0) return MONITOR_DELAY;
+  return blocked_count == 1 && has_free_thread ? MONITOR_SLEEP_MAX : 0;
 }
