@@ -169,12 +169,10 @@ const onlyCheck = {
   },
 };
 
-/** Includes run-script.ts and all that a simulation may import, but no other command, runtime, or config file. */
-const onlyRun = {
-  name: 'only-run',
+/** Returns a plugin that leaves out of a script the dynamic imports of the files that match. */
+const without = (elsewhere) => ({
+  name: 'without',
   setup({ onResolve }) {
-    const elsewhere =
-      /^(cli\/commands\/|runtime\/(?!sim\/(?:timed|any-order|linux\/checkpoint)\/)|engine\/fleet\/|index\.ts)/;
     onResolve({ filter: /\.ts$/ }, ({ path, kind, resolveDir }) => {
       if (kind !== 'dynamic-import') return undefined;
       if (path === './commands/run.ts') return { path: join(root, 'cli/commands/run-script.ts') };
@@ -182,27 +180,15 @@ const onlyRun = {
       return elsewhere.test(relative(root, file).replaceAll(sep, '/')) ? fromScript(file) : undefined;
     });
   },
-};
+});
 
-/** Includes all that the simulation of a built-in target may import. */
-const onlySimulator = {
-  name: 'only-simulator',
-  setup({ onResolve, onLoad }) {
-    const elsewhere = /^(runtime\/(?:real|compose)\/|engine\/spec\/image-finder|index\.ts)/;
-    onResolve({ filter: /\.ts$/ }, ({ path, kind, resolveDir }) => {
-      const file = join(resolveDir, path);
-      const isElsewhere = kind === 'dynamic-import' && elsewhere.test(relative(root, file).replaceAll(sep, '/'));
-      return isElsewhere ? fromScript(file) : undefined;
-    });
-    // The simulator patches built-in modules, so it needs the modules themselves, and not the lazy ones of a script.
-    onResolve({ filter: /^node:/ }, ({ path, kind }) =>
-      kind === 'import-statement' ? { path, namespace: 'real-builtin' } : undefined,
-    );
-    onLoad({ filter: /^/, namespace: 'real-builtin' }, ({ path }) => ({
-      contents: `module.exports = process.getBuiltinModule('${path}')`,
-    }));
-  },
-};
+/** Includes run-script.ts and all that a simulation may import, but no other command, runtime, or config file. */
+const onlyRun = without(
+  /^(cli\/commands\/|runtime\/(?!sim\/(?:timed|any-order|linux\/checkpoint)\/)|engine\/fleet\/|index\.ts)/,
+);
+
+/** Includes all that the simulator's thread may import for a built-in server. */
+const onlySimulator = without(/^(runtime\/(?:real|compose)\/|engine\/spec\/image-finder|index\.ts)/);
 
 /** Builds the `ftest` command as CommonJS too, because Node then starts without its loader of ES modules. */
 async function buildLauncher() {
@@ -217,13 +203,19 @@ async function buildLauncher() {
   });
 }
 
-/** Builds a script in the form that harness/support/cached-script.ts loads. `output` must be one folder deep in dist/. */
-async function buildScript(entry, output, selection, { minify = true } = {}) {
+/**
+ * Builds a script in the form that harness/support/cached-script.ts loads. `output` must be one folder deep in dist/.
+ *
+ * The simulator is not minified, because the errors of clients become part of a history, and may name classes. It patches built-in
+ * modules, and so gets the modules themselves instead of the lazy ones of other scripts.
+ */
+async function buildScript(entry, output, selection) {
+  const isSimulator = selection === onlySimulator;
   const { outputFiles, metafile } = await build({
     ...forNode,
     entryPoints: [entry],
     format: 'cjs',
-    ...(minify && { minify, lineLimit: 200 }),
+    ...(!isSimulator && { minify: true, lineLimit: 200 }),
     define: { 'import.meta.url': 'scriptUrl' },
     external: [...installed, 'ftest'],
     plugins: [selection, separateViews, ownPlace, requiredBuiltins],
@@ -235,6 +227,7 @@ async function buildScript(entry, output, selection, { minify = true } = {}) {
     // `lineLimit` can continue a string on the next line, even within the placeholder.
     .replace(new RegExp([...distMark].join(String.raw`(?:\\\n)?`), 'g'), '../')
     .replace(/(?<![\w.$'"`])import\((?=\s*")/g, 'importExternal(')
+    .replace(/\brequire(?=\("node:)/g, isSimulator ? 'process.getBuiltinModule' : 'require')
     // The script is read as Latin-1. esbuild escapes other characters, except in regular expressions.
     .replace(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
   outputs.set(join(dist, output), (buildHash) => {
@@ -274,8 +267,7 @@ await buildLauncher();
 await buildScript('cli/execute.ts', 'cli/check.cjs', onlyCheck);
 await buildScript('cli/execute.ts', 'cli/run.cjs', onlyRun);
 await buildScript('engine/worker-jobs.ts', 'engine/worker-jobs.cjs', onlyRun);
-// The errors of clients become part of a history, and may name classes and functions.
-await buildScript('engine/simulator/serve.ts', 'engine/simulator.cjs', onlySimulator, { minify: false });
+await buildScript('engine/simulator/serve.ts', 'engine/simulator.cjs', onlySimulator);
 inputs.push(...(await bundleDocker(root, 'dist/vendor/docker.cjs')));
 await buildAssertions();
 await buildCommonJsEntries();
