@@ -22,6 +22,8 @@ import type { SkippedWorkload } from './workload-trials.ts';
 export interface ExploreFinding extends ShrinkResults {
   /** The checker that failed, and its reason. */
   readonly violation: Violation;
+  /** The situation in which it was found, such as `election`. Absent if it was found in another run. */
+  readonly situation?: string;
   /** Seconds since the search began. */
   readonly foundAfterS: number;
   /** The command for the run in which the violation was found. */

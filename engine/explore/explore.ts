@@ -131,6 +131,7 @@ async function shrinkFindings(
       stored.violation ?? notDeterministic(`a violation of ${found.violation.checker} did not recur`, found.spec);
     const finding = {
       violation: repeated.checker === 'determinism' ? repeated : found.violation,
+      ...(found.situation && { situation: found.situation }),
       foundAfterS: Number(((foundAfterMs.get(found) ?? 0) / 1000).toFixed(1)),
       reproduce: storedCommandOf(found.spec, options),
       shrunk: stored.outcome?.results ?? null,

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { defaultSpec } from '../../harness/spec/spec.ts';
 import { Causes, hasKnownCause } from './causes.ts';
 
@@ -54,4 +54,79 @@ test('a finding is dropped if shrinking removes what set it apart', () => {
     false,
     false,
   ]);
+});
+
+describe('the findings of situations', () => {
+  const files = ['fsync /a', 'rename /a to /b', 'fsync /b', 'unlink /c', 'fsync /d'];
+  const inSituation = (situation, ...faults) => ({ ...findingWith(kill, ...faults), situation });
+  const crashAt = (site, crash = kill) => `${crash} on io:${site}`;
+
+  /** Takes a pattern for each situation, like `causesOf`. `!` is a situation that fails without an aimed crash. */
+  function record(causes, patterns, crash = kill) {
+    for (const [situation, pattern] of Object.entries(patterns)) {
+      if (pattern === '!') causes.record({ findings: [inSituation(situation, crash)], faults: { kill: 2 } });
+      for (const [i, outcome] of [...pattern].entries()) {
+        const findings = outcome === 'x' ? [inSituation(situation, crashAt(files[i], crash))] : [];
+        const fired = { aim: `${situation} ${crash}`, site: files[i] };
+        causes.record({ findings, validWhole: Number(outcome === '.') }, fired);
+      }
+    }
+    return causes;
+  }
+  const sitesBySituation = new Map([...'abcdefg'].map((situation) => [situation, files]));
+  const situationsIn = (causes) => causes.findings(files, sitesBySituation).map(({ situation }) => situation);
+
+  test.each([
+    ['one window', { a: '.xx?x' }, 'a'],
+    ['two windows', { a: 'x.x..' }, 'aa'],
+    ['one site in several situations', { a: '.x...', b: 'xx...', c: 'x....' }, 'a'],
+    ['other sites in other situations', { a: '.x...', b: '..x..' }, 'ab'],
+    ['situations that need no aimed crash', { a: '.x...', b: '!', c: '!' }, 'abc'],
+    ['more windows than the limit', { a: 'x.x.x', b: '!', c: '!', d: '!' }, 'abcda'],
+  ])('are counted for %s', (_, patterns, expected) => {
+    expect(situationsIn(record(new Causes(), patterns)).join('')).toBe(expected);
+  });
+
+  test('after power failures do not displace a later one after kills', () => {
+    const everywhere = { a: '!', b: '!', c: '!', d: '!', e: '!', f: 'x.x.x' };
+    const causes = record(record(new Causes(), everywhere, 'lose-unfsynced n1'), { g: '.x...' });
+    expect(situationsIn(causes).join('')).toBe('gabcd');
+  });
+
+  test('are left out if a single fault at the same site has the same symptom', () => {
+    const causes = record(new Causes(), { a: '.x.x.' });
+    causes.record({ findings: [findingWith(kill)] }, { aim: kill, site: files[1] });
+    expect(causes.findings(files, sitesBySituation).map(({ spec }) => spec.schedule.faults.at(-1))).toEqual([
+      'at 0 s kill n1',
+      'at 0 s kill n1 on io:unlink /c',
+    ]);
+  });
+
+  test('count as one if their situations have no faults', () => {
+    const causes = new Causes();
+    for (const situation of 'ab') causes.record({ findings: [{ ...findingWith(), situation }], faults: {} });
+    expect(situationsIn(causes)).toEqual(['a']);
+  });
+
+  test('explain a run with random faults only if it has all their kinds of fault', () => {
+    const causes = new Causes();
+    causes.record({ findings: [inSituation('a', pause)] });
+    const situationsAfter = (faults) => {
+      causes.record({ findings: [{ spec: base, violation }], faults });
+      return situationsIn(causes);
+    };
+    expect([{ kill: 1, pause: 1 }, { pause: 1 }].map(situationsAfter)).toEqual([['a'], [undefined, 'a']]);
+  });
+
+  test.each([
+    ['the same site', [crashAt(files[1])], [kill, crashAt(files[1])], true],
+    ['another site', [crashAt(files[3])], [kill, crashAt(files[1])], false],
+    ['no site', [kill, kill], [kill, crashAt(files[1])], false],
+    ['the same faults', [kill, pause], [pause, kill], true],
+    ['more faults', [kill, kill], [kill], false],
+    ['no fault', [], [], true],
+  ])('are dropped or kept after shrinking to %s', (_, shrunk, earlier, isKnown) => {
+    const found = inSituation('a', kill, pause, crashAt(files[0]));
+    expect(hasKnownCause(found, findingWith(...shrunk), [findingWith(...earlier)])).toBe(isKnown);
+  });
 });

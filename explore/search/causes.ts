@@ -2,14 +2,13 @@
  * Separates the causes of one symptom in simulated programs. A search cannot see a bug, only the faults that expose it, and
  * one bug is exposed by many: a missing transaction, by any interruption between its first and its last write. Two findings
  * therefore count as one unless they need another kind or number of faults, or a fault between their sites is harmless.
+ * Those of a cluster's situations are also separate if they have neither a situation nor a site in common.
  */
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
-import { isRead } from '../../harness/recording/io-sites.ts';
 import { errorsChecker } from '../../harness/results/errors-without-faults.ts';
 import { beginsFault, type FaultName, isClockFault } from '../../harness/spec/fault.ts';
+import { type FiredFault, type Hit, separateWindows } from './cause-windows.ts';
 import type { Finding, JobReport } from './job.ts';
-import type { Aim } from './site-aims.ts';
-import type { AimedFault } from './site-faults.ts';
 import { entriesOf } from './site-schedules.ts';
 
 /** The kinds of the other checkers are anomalies, of which one bug causes several. */
@@ -41,125 +40,146 @@ function effectsOf(finding: Finding, faults = scheduledFaultsOf(finding)): reado
   return faults.length === 0 ? ['none'] : [...new Set(faults.map(effectOf))].sort();
 }
 
-/** A finding whose last fault was aimed at a site. */
-interface Hit extends AimedFault {
-  readonly finding: Finding;
-}
-
-/** Consecutive sites at which one fault exposes a symptom. Positions count the writes among the sites. */
-interface Window {
-  readonly hit: Hit;
-  readonly first: number;
-  last: number;
-}
-
-/** The most findings for one symptom and one kind of fault. */
+/** The most findings for one symptom and one kind of aimed fault, and for one symptom in all situations. */
 const windowsMax = 5;
 
+/** The sites of each situation, in the order in which the nodes visit them. */
+export type SitesBySituation = ReadonlyMap<string, readonly string[]>;
+
+/** A cause within one situation. */
+interface Candidate {
+  readonly finding: Finding;
+  /** The sites of its window. Empty if the situation fails without an aimed fault. */
+  readonly sites: readonly string[];
+}
+
 export class Causes {
-  /** The first hit of each aim at each site. */
+  /** For each symptom, the first hit of each aim at each site. */
   readonly #hits = new Map<string, Hit[]>();
   /** The sites at which each aim has fired in a valid run. */
-  readonly #harmless = new Map<Aim, Set<string>>();
+  readonly #harmless = new Map<FiredFault['aim'], Set<string>>();
+  /** For each symptom, the first finding of each situation, and of each aim at each of its sites. */
+  readonly #inSituations = new Map<string, Map<string, Hit | { readonly finding: Finding }>>();
   /** The first finding of the other runs for each symptom and set of effects. */
   readonly #others = new Map<string, { readonly finding: Finding; readonly effects: readonly string[] }>();
 
-  record({ findings, validWhole, faults }: JobReport, fired: AimedFault | undefined): void {
+  record({ findings, validWhole, faults }: JobReport, fired: FiredFault | undefined): void {
     if (fired !== undefined && validWhole > 0) getOrInsert(this.#harmless, fired.aim, () => new Set()).add(fired.site);
     for (const finding of findings) {
-      if (fired === undefined || finding.violation.hasHalfOpenConnection) {
+      const isAimed = fired !== undefined && !finding.violation.hasHalfOpenConnection;
+      if (needsSituation(finding)) this.#recordInSituation(finding, fired);
+      else if (isAimed) this.#recordHit({ ...fired, finding });
+      else {
         const effects = effectsOf(finding, (Object.keys(faults) as FaultName[]).filter(beginsFault));
         getOrInsert(this.#others, `${symptomOf(finding)} ${effects}`, () => ({ finding, effects }));
-        continue;
       }
-      const hits = getOrInsert(this.#hits, symptomOf(finding), () => []);
-      const hit = { ...fired, finding };
-      const isKnown = (other: Hit): boolean =>
-        other.aim === hit.aim && other.site === hit.site && isSingle(other) === isSingle(hit);
-      if (!hits.some(isKnown)) hits.push(hit);
     }
   }
 
+  #recordHit(hit: Hit): void {
+    const hits = getOrInsert(this.#hits, symptomOf(hit.finding), () => []);
+    const isKnown = (other: Hit): boolean =>
+      other.aim === hit.aim && other.site === hit.site && isSingle(other) === isSingle(hit);
+    if (!hits.some(isKnown)) hits.push(hit);
+  }
+
+  #recordInSituation(finding: Finding, fired: FiredFault | undefined): void {
+    const ofSymptom = getOrInsert(this.#inSituations, symptomOf(finding), () => new Map());
+    getOrInsert(ofSymptom, [finding.situation, fired?.aim, fired?.site].join(), () => ({ ...fired, finding }));
+  }
+
   /** Returns a finding for each cause. `sites` are in the order of their discovery, which is about that of the code. */
-  findings(sites: readonly string[]): readonly Finding[] {
+  findings(sites: readonly string[], sitesBySituation: SitesBySituation = new Map()): readonly Finding[] {
     const aimed = [...this.#hits.values()].flatMap((hits) => this.#causesAmong(hits, sites));
-    const singles = [...this.#hits.values()].flat().filter(isSingle);
-    const explained = new Set(singles.map(({ finding }) => `${symptomOf(finding)} ${effectsOf(finding)}`));
-    const others: Finding[] = [];
-    for (const { finding, effects } of [...this.#others.values()].sort((a, b) => a.effects.length - b.effects.length)) {
-      const keys = effects.map((effect) => `${symptomOf(finding)} ${effect}`);
-      if (keys.some((key) => explained.has(key))) continue;
-      others.push(finding);
-      for (const key of keys) explained.add(key);
-    }
-    return [...aimed, ...others];
+    const ofSituations = [...this.#inSituations.keys()].flatMap((symptom) =>
+      this.#causesInSituations(symptom, sitesBySituation),
+    );
+    return [...aimed, ...this.#unexplainedOthers(ofSituations), ...ofSituations];
   }
 
   #causesAmong(hits: readonly Hit[], sites: readonly string[]): readonly Finding[] {
     const singles = hits.filter(isSingle);
     // A timeout interrupts its caller.
     const byEffect = groupBy(singles, ({ aim, finding }) =>
-      aim.outlastsTimeout ? 'interruption' : effectsOf(finding).join(),
+      typeof aim === 'object' && aim.outlastsTimeout ? 'interruption' : effectsOf(finding).join(),
     );
-    const separate = [...byEffect.values()].flatMap((alike) => this.#separate(alike, sites));
+    const windows = [...byEffect.values()].flatMap((alike) =>
+      separateWindows(alike, this.#harmless, sites).slice(0, windowsMax),
+    );
     const combined = hits.filter((hit) => !isSingle(hit) && !singles.some(({ site }) => site === hit.site));
     const combinedByEffect = groupBy(combined, ({ finding }) => effectsOf(finding).join());
-    return [...separate, ...[...combinedByEffect.values()].map(([first]) => first!)].map(({ finding }) => finding);
+    return [...windows.map((each) => each.hits), ...combinedByEffect.values()].map(([first]) => first!.finding);
   }
 
-  /** A reset prevents a write, whereas a kill follows it, so the windows of one cause may be one write apart. */
-  #separate(hits: readonly Hit[], sites: readonly string[]): readonly Hit[] {
-    const windowsByAim = [...groupBy(hits, ({ aim }) => aim)].map(([aim, ofAim]) =>
-      windowsOf(ofAim, this.#harmless.get(aim), sites),
-    );
-    const earlier: Window[] = [];
-    const separate: Hit[] = [];
-    for (const windows of windowsByAim.sort((a, b) => b.length - a.length)) {
-      const isApart = (one: Window): boolean =>
-        earlier.every(({ first, last }) => one.first > last + 1 || one.last < first - 1);
-      separate.push(...windows.filter(isApart).map(({ hit }) => hit));
-      earlier.push(...windows);
+  /** One bug shows in every situation that reaches its code, so windows that share a site count as one. */
+  #causesInSituations(symptom: string, sitesBySituation: SitesBySituation): readonly Finding[] {
+    const knownSites = new Set(this.#hits.get(symptom)?.map(({ site }) => site));
+    const bySituation = groupBy([...this.#inSituations.get(symptom)!.values()], ({ finding }) => finding.situation!);
+    const ranked: { readonly finding: Finding; readonly rank: number }[] = [];
+    for (const [situation, records] of bySituation) {
+      const unaimed = records.filter((each) => !('site' in each));
+      const hits = records.filter((each) => 'site' in each);
+      const windows = separateWindows(hits, this.#harmless, sitesBySituation.get(situation) ?? []);
+      const candidates: readonly Candidate[] = [
+        ...unaimed.map(({ finding }) => ({ finding, sites: [] })),
+        ...windows.map((each) => ({ finding: each.hits[0].finding, sites: each.hits.map(({ site }) => site) })),
+      ];
+      const unknown = candidates.filter(({ sites }) => !sites.some((site) => knownSites.has(site)));
+      ranked.push(...unknown.map(({ finding }, index) => ({ finding, rank: rankOf(finding, index) })));
+      for (const { site } of hits) knownSites.add(site);
     }
-    return separate.slice(0, windowsMax);
+    const best = ranked.sort((a, b) => a.rank - b.rank).slice(0, windowsMax);
+    return best.map(({ finding }) => finding);
+  }
+
+  /** A run with random faults says nothing about its cause, so it counts only if no other finding has its effects. */
+  #unexplainedOthers(ofSituations: readonly Finding[]): readonly Finding[] {
+    const singles = [...this.#hits.values()].flat().filter(isSingle);
+    const explained = new Set(singles.map(({ finding }) => `${symptomOf(finding)} ${effectsOf(finding)}`));
+    const others: Finding[] = [];
+    for (const { finding, effects } of [...this.#others.values()].sort((a, b) => a.effects.length - b.effects.length)) {
+      const keys = effects.map((effect) => `${symptomOf(finding)} ${effect}`);
+      const explains = (each: Finding): boolean =>
+        symptomOf(each) === symptomOf(finding) && effectsOf(each).every((effect) => effects.includes(effect));
+      if (keys.some((key) => explained.has(key)) || ofSituations.some(explains)) continue;
+      others.push(finding);
+      for (const key of keys) explained.add(key);
+    }
+    return others;
   }
 }
 
 const isSingle = ({ finding }: Hit): boolean => scheduledFaultsOf(finding).length === 1;
 
-const isWrite = (site: string): boolean => !isRead(site) && !/^(?:after|connect to) /.test(site);
+/** A situation sets a finding apart only by its faults, and a half-open connection is a cause by itself. */
+const needsSituation = (finding: Finding): boolean =>
+  finding.situation !== undefined && scheduledFaultsOf(finding).length > 0 && !finding.violation.hasHalfOpenConnection;
 
-function windowsOf(
-  hits: readonly Hit[],
-  harmless: ReadonlySet<string> | undefined,
-  sites: readonly string[],
-): readonly Window[] {
-  const windows: Window[] = [];
-  let isOpen = false;
-  let position = 0;
-  for (const site of sites) {
-    if (isWrite(site)) position++;
-    const hit = hits.find((each) => each.site === site);
-    if (hit === undefined) isOpen &&= !(isWrite(site) && harmless?.has(site));
-    else if (isOpen) windows.at(-1)!.last = position;
-    else {
-      windows.push({ hit, first: position, last: position });
-      isOpen = true;
-    }
-  }
-  return windows;
+/**
+ * Decides which findings of situations stay within the limit. A missing sync shows after almost any power failure, and must not
+ * displace the others.
+ *
+ * @param index The place of the finding among those of its situation.
+ */
+const rankOf = (finding: Finding, index: number): number =>
+  index + (scheduledFaultsOf(finding).includes('lose-unfsynced') ? windowsMax : 0);
+
+/** Returns the site of a shrunk finding's last aimed fault. If it has none, returns the kinds of all its faults. */
+function necessaryFaultsOf(shrunk: Finding): string {
+  const aimed = entriesOf(shrunk.spec).findLast(({ trigger }) => trigger?.startsWith('io:'));
+  return aimed?.trigger ?? scheduledFaultsOf(shrunk).toSorted().join();
 }
 
 /**
  * Whether shrinking has shown that a finding has the cause of an earlier one. It has if it no longer needs what set it apart:
- * its site, its kind of fault, or its second fault.
+ * its site, its kind of fault, or its second fault. A situation usually loses some faults, so the remaining ones must match.
  */
 export function hasKnownCause(found: Finding, shrunk: Finding, earlier: readonly Finding[]): boolean {
-  const alike = earlier.filter((each) => symptomOf(each) === symptomOf(shrunk));
+  if (found.spec.simulator === undefined || shrunk.spec.nemesis.length > 0) return false;
+  const alike = earlier.filter((each) => symptomOf(each) === symptomOf(shrunk) && each.spec.nemesis.length === 0);
+  const sharingEffect = alike.filter((each) => effectsOf(each).some((effect) => effectsOf(shrunk).includes(effect)));
+  if (needsSituation(found)) return sharingEffect.some((each) => necessaryFaultsOf(each) === necessaryFaultsOf(shrunk));
   const [before, after] = [found, shrunk].map((each) => scheduledFaultsOf(each).length);
   const isAimed = found.spec.nemesis.length === 0 && before! > 0;
-  if (found.spec.simulator === undefined || shrunk.spec.nemesis.length > 0 || (isAimed && after === before))
-    return false;
-  return alike.some(
-    (each) => each.spec.nemesis.length === 0 && effectsOf(each).some((effect) => effectsOf(shrunk).includes(effect)),
-  );
+  return !(isAimed && after === before) && sharingEffect.length > 0;
 }

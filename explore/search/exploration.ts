@@ -227,7 +227,7 @@ export class Exploration {
   }
 
   #recordFindings(spec: TestSpec, report: JobReport): void {
-    if (this.#programs !== undefined) this.#causes.record(report, this.#programs.sites.firedIn(spec));
+    if (this.#programs !== undefined) this.#causes.record(report, this.#programs.firedIn(spec));
     for (const finding of report.findings) {
       const name = findingKeyOf(finding, report);
       const known = this.#findings.get(name);
@@ -248,9 +248,9 @@ export class Exploration {
 
   /** Like `findings`, but simulated programs have one for each cause of a symptom. */
   get findingsByCause(): readonly Finding[] {
-    return this.#programs !== undefined
-      ? visibleFirst(this.#causes.findings(this.sites.map(({ site }) => site)))
-      : this.findings;
+    if (this.#programs === undefined) return this.findings;
+    const sites = this.sites.map(({ site }) => site);
+    return visibleFirst(this.#causes.findings(sites, this.#programs.situations?.sites));
   }
 
   /** The target's coverage points that no run has reached. */

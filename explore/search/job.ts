@@ -41,6 +41,8 @@ export interface Job {
   readonly wanted?: Violation;
   /** Whether the report lists the I/O sites that the run visited. */
   readonly recordsSites?: boolean;
+  /** The name of the situation that the run's schedule leads to. The findings get it too. */
+  readonly situation?: string;
   /** Set if no program has lines to cover. Measuring them would slow down the simulator itself. */
   readonly skipsLines?: boolean;
   /** The dependencies that the code coverage includes. */
@@ -52,6 +54,8 @@ export interface Job {
 export interface Finding {
   readonly spec: TestSpec;
   readonly violation: Violation;
+  /** The situation into which the search had put the cluster, if any. */
+  readonly situation?: string;
   /** When the invariant broke, if that is the violation. */
   readonly brokenAtNs?: number;
   /** The cost of the run. Without it, shrinking does not give the run a boot seed. */
@@ -154,7 +158,7 @@ const extensionsMax = 3;
  * quick runs.
  */
 export async function runJob(job: Job, perform: Perform, registry: Registry): Promise<JobReport> {
-  const { spec, runs, before, wanted, coveredPackages } = job;
+  const { spec, runs, before, wanted, coveredPackages, situation } = job;
   const tally = new Tally();
   const isShort = spec.nemesis.includes('any-order') && wanted === undefined;
   const quickRuns = isShort ? new QuickRuns(spec, registry) : undefined;
@@ -221,7 +225,7 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     ...(sites && { sites, injected }),
     ...(serviceDelay && { serviceDelayMs: serviceDelay.ms(sums.unknown > 0), latencyMs: serviceDelay.latencyMs }),
     ...(suspect && { suspect }),
-    findings: [...findings.values()],
+    findings: [...findings.values()].map((finding) => ({ ...finding, ...(situation && { situation }) })),
   };
 }
 

@@ -1,6 +1,7 @@
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { type Random, randomStream } from '../../harness/support/random.ts';
 import { hasSituations, SituationRuns } from '../situations/situation-runs.ts';
+import type { FiredFault } from './cause-windows.ts';
 import { FaultPeriods } from './fault-periods.ts';
 import type { Job, JobReport } from './job.ts';
 import { rotationWithSituations, type SimulatedBudget, simulatedRotation, siteBudgets } from './presets.ts';
@@ -67,11 +68,13 @@ export class ProgramRuns {
   next(before: number): Job {
     const { coveredPackages } = this.#space;
     const candidate = this.#choose();
+    const situation = this.situations?.situationOf(candidate.spec);
     const job = {
       spec: this.#withStart(candidate, before),
       runs: 1,
       before,
       ...(candidate.kind !== 'preset' && { recordsSites: true }),
+      ...(situation && { situation }),
       ...(this.boots.areAllNative && { skipsLines: true }),
       ...(coveredPackages && { coveredPackages }),
     };
@@ -96,6 +99,11 @@ export class ProgramRuns {
     if (report.cost !== undefined) this.#budget?.record(candidate, report.cost);
     // The runs that aim at the sites of the first one would all have to boot.
     if (!this.boots.isTrialDue) this.sites.record(spec, report);
+  }
+
+  /** Returns the last fault that was aimed in a recorded run, if it fired. */
+  firedIn(spec: TestSpec): FiredFault | undefined {
+    return this.situations?.firedIn(spec) ?? this.sites.firedIn(spec);
   }
 
   #choose(): Candidate {

@@ -15,6 +15,7 @@ import { type IoSite, isRead, type SiteVisit, visitsMax } from '../../harness/re
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { Random } from '../../harness/support/random.ts';
 import { nsPerMs, nsPerS } from '../../history/time-units.ts';
+import type { FiredFault } from './cause-windows.ts';
 import { FairQueue, type Priority } from './fair-queue.ts';
 import type { FaultPeriods } from './fault-periods.ts';
 import type { JobReport } from './job.ts';
@@ -39,12 +40,6 @@ export interface SiteCoverage {
   readonly site: string;
   /** The kinds of fault that were injected at it. */
   readonly faults: readonly string[];
-}
-
-/** The fault that a run added to an earlier run. */
-export interface AimedFault {
-  readonly site: string;
-  readonly aim: Aim;
 }
 
 const entriesMax = 6;
@@ -99,7 +94,7 @@ export class SiteFaults {
   readonly #planned = new WeakMap<TestSpec, PlannedFault>();
   /** The times at which sites resume even without a fault. */
   readonly #usualResumptionsNs = new Map<string, number[]>();
-  readonly #fired = new WeakMap<TestSpec, AimedFault>();
+  readonly #fired = new WeakMap<TestSpec, FiredFault>();
 
   /** @param periods Absent unless the time limit may be raised. */
   constructor({ base, fixed, nemeses, coldStarts }: SearchSpace, periods?: FaultPeriods) {
@@ -142,7 +137,7 @@ export class SiteFaults {
   }
 
   /** Returns the last fault that was aimed in a recorded run, if it fired. */
-  firedIn(spec: TestSpec): AimedFault | undefined {
+  firedIn(spec: TestSpec): FiredFault | undefined {
     return this.#fired.get(spec);
   }
 

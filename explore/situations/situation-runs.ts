@@ -10,6 +10,7 @@ import type { IoSite, SiteVisit } from '../../harness/recording/io-sites.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { Random } from '../../harness/support/random.ts';
 import { nsPerMs } from '../../history/time-units.ts';
+import type { FiredFault } from '../search/cause-windows.ts';
 import { FairQueue } from '../search/fair-queue.ts';
 import type { JobReport } from '../search/job.ts';
 import type { SearchSpace } from '../search/settings.ts';
@@ -32,6 +33,7 @@ export interface SituationCoverage {
 
 interface Tally {
   isReached: boolean;
+  /** Those of each run are in the order of their visits. */
   readonly sites: Set<string>;
   readonly crashedSites: Set<string>;
 }
@@ -132,6 +134,7 @@ export class SituationRuns {
   readonly #withBoot: (spec: TestSpec, bootSeed: number) => TestSpec;
   readonly #pending = new FairQueue<Attempt>();
   readonly #planned = new WeakMap<TestSpec, PlannedRun>();
+  readonly #fired = new WeakMap<TestSpec, FiredFault>();
   readonly #tallies = new Map<string, Tally>();
   readonly #knownSites = new Set<string>();
   /** The kinds of log line, each with the rank of the series that has seen it. */
@@ -158,6 +161,21 @@ export class SituationRuns {
     }));
   }
 
+  /** The file operations of each situation, about in the order in which the nodes make them. */
+  get sites(): ReadonlyMap<string, readonly string[]> {
+    return new Map([...this.#tallies].map(([situation, { sites }]) => [situation, [...sites]]));
+  }
+
+  /** Returns undefined unless the run comes from `next`. */
+  situationOf(spec: TestSpec): string | undefined {
+    return this.#planned.get(spec)?.survey.situation.name;
+  }
+
+  /** Returns the crash that was aimed in a recorded run, if it fired. */
+  firedIn(spec: TestSpec): FiredFault | undefined {
+    return this.#fired.get(spec);
+  }
+
   /** Whether the surveys in progress are likely to reveal much better runs than the next. */
   get awaitsSurveys(): boolean {
     const { nextRank = Number.POSITIVE_INFINITY } = this.#pending;
@@ -179,12 +197,16 @@ export class SituationRuns {
   record(spec: TestSpec, report: JobReport): void {
     this.#openSurveys.delete(spec);
     const run = this.#planned.get(spec)!;
-    const { survey, crash } = run;
+    const { survey, baseRank, crash } = run;
     const { sites = [], findings } = report;
     const tally = this.#tallyOf(survey);
     const hasCrashed = sites.some(({ name, faults }) => name === crash?.site && faults.length > 0);
     if (crash === undefined) tally.isReached ||= hasReached(spec, report);
-    else if (hasCrashed) tally.crashedSites.add(crash.site);
+    else if (hasCrashed) {
+      tally.crashedSites.add(crash.site);
+      // A crash that is harmless in one series says nothing about another, whose workload may check more.
+      this.#fired.set(spec, { site: crash.site, aim: [baseRank, survey.situation.name, crash.form].join() });
+    }
     // Further crashes would only find the same violation again.
     if (findings.length > 0 || survey.situation.isWithoutCrashes || (crash !== undefined && !hasCrashed)) return;
     const places = sites.flatMap((site): readonly Place[] => {
@@ -195,10 +217,9 @@ export class SituationRuns {
     const afterLogs = this.#placesAfterNewLogs(spec, run, report).filter(
       ({ visit, rank }) => !places.some((each) => each.visit === visit && each.rank <= rank),
     );
-    for (const place of [...places, ...afterLogs].sort((a, b) => a.rank - b.rank)) {
-      tally.sites.add(place.site);
-      this.#queueCrashes(run, place, report);
-    }
+    const all = [...places, ...afterLogs];
+    for (const { site } of all.toSorted((a, b) => a.visit.atNs - b.visit.atNs)) tally.sites.add(site);
+    for (const place of all.toSorted((a, b) => a.rank - b.rank)) this.#queueCrashes(run, place, report);
     for (const { name } of sites) this.#knownSites.add(name);
   }
 
