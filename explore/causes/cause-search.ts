@@ -18,6 +18,7 @@ import {
   tablesOf,
   touches,
 } from '../../harness/causes/statements.ts';
+import { bisectFaults } from './bisection.ts';
 import { type SuspectedConflict, suspectedConflicts } from './suspected-conflicts.ts';
 
 type Step = ApplicationStep;
@@ -97,23 +98,17 @@ export class CauseSearch {
     return undefined;
   }
 
-  /** Bisects for the fault with which the failure appears. */
   async #tryFaults(): Promise<Cause | undefined> {
     const { faults } = this.#run;
     const { all } = this.#failing;
     const isHit = (step: Step): boolean => isUnanswered(step) && (step.writes?.length ?? 0) > 0;
     if (!all.some(isWrite) || (!all.some(isHit) && faults.every(({ kind }) => kind !== 'crash'))) return undefined;
-    let [passes, fails] = [-1, faults.length];
-    let undisturbed: Statements | undefined;
-    while (fails - passes > 1) {
-      const middle = (passes + fails) >> 1;
-      const run = await this.#repeat({ type: 'fewer-faults', fromMs: faults[middle]!.atMs });
-      if (run.hasPassed) [passes, undisturbed] = [middle, new Statements(run.steps)];
-      else if (run.hasFailed) fails = middle;
-      else return undefined;
-    }
-    const fault = faults[passes];
-    if (fault === undefined || undisturbed === undefined) return undefined;
+    const decisive = await bisectFaults(faults.length, (index) =>
+      this.#repeat({ type: 'fewer-faults', fromMs: faults[index]!.atMs }),
+    );
+    if (decisive === undefined) return undefined;
+    const [fault, next] = [faults[decisive.index]!, faults[decisive.index + 1]];
+    const undisturbed = new Statements(decisive.passing.steps);
     const failing = this.#failing.withCallersFrom(undisturbed);
     const interruption = fault.kind === 'crash' ? await this.#tryCrash(fault, failing, undisturbed) : undefined;
     const isHitByFault = (step: Step): boolean => {
@@ -121,14 +116,14 @@ export class CauseSearch {
       return (
         counterpart !== undefined &&
         !isUnanswered(counterpart) &&
-        startOf(step) < (faults[fails]?.atMs ?? Number.POSITIVE_INFINITY)
+        startOf(step) < (next?.atMs ?? Number.POSITIVE_INFINITY)
       );
     };
     const [hit] = ranked(
       failing.all.filter(isHit).filter(isHitByFault),
       (each) => Number(touches(each, this.#tables)) + Number(each.response !== undefined),
     );
-    return interruption ?? (hit && causeOfFault(failing, fault, hit, fails === faults.length, this.#tables));
+    return interruption ?? (hit && causeOfFault(failing, fault, hit, next === undefined, this.#tables));
   }
 
   /** The run without the crash shows the writes that the crash has prevented. */

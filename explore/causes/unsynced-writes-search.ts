@@ -6,6 +6,7 @@ import { type TimedFault, writeTimedFault } from '../../harness/schedule/fault-s
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { entriesOf } from '../search/site-schedules.ts';
+import { bisectFaults } from './bisection.ts';
 import type { Repeat, SteppedRun } from './experiments.ts';
 import { fileEventOf } from './unusual-file-operations.ts';
 
@@ -51,24 +52,16 @@ function withDelayFrom(spec: TestSpec, first: number): TestSpec {
 async function findPowerFailure(spec: TestSpec, failing: SteppedRun, repeat: Repeat): Promise<TimedFault | undefined> {
   const entries = entriesOf(spec);
   const indexes = entries.flatMap((entry, index) => (isPowerFailure(entry) ? index : []));
-  let [passes, fails] = [-1, indexes.length];
-  let passing: SteppedRun | undefined;
-  while (fails - passes > 1) {
-    const middle = (passes + fails) >> 1;
-    const run = await repeat(withKillsFrom(spec, indexes[middle]!));
-    if (run?.hasPassed) [passes, passing] = [middle, run];
-    else if (run?.hasFailed) fails = middle;
-    else return undefined;
-  }
-  if (passing === undefined) return undefined;
-  const { faults } = passing;
+  const decisive = await bisectFaults(indexes.length, (index) => repeat(withKillsFrom(spec, indexes[index]!)));
+  if (decisive === undefined) return undefined;
+  const { faults } = decisive.passing;
   const has = (f: string, like: TimedFault): boolean =>
     faults.some((each) => each.at === like.at && each.fault.f === f && `${nodesOf(each)}` === `${nodesOf(like)}`);
   const failure = failing.faults.find((each) => isPowerFailure(each) && !has('lose-unfsynced', each));
   // A run that had diverged before its kill says nothing about the power failure.
   if (failure === undefined || !has('kill', failure)) return undefined;
   // A kill also changes the timing of the recovery, so the violation must survive such a change.
-  const next = indexes[passes]! + 1;
+  const next = indexes[decisive.index]! + 1;
   const control = await repeat(withDelayFrom(withKillsFrom(spec, next), next));
   return control?.hasFailed ? failure : undefined;
 }
