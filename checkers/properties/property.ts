@@ -23,6 +23,8 @@ export interface Property {
   readonly checker: (options: PropertyOptions) => Checker;
   /** Set if the checker ignores real-time order. */
   readonly timeless?: true;
+  /** Set if each kind of finding violates a guarantee of its own. A search then reports each kind, and not only the first. */
+  readonly hasSeparateKinds?: true;
   /** The phrase that follows "checked for" in reports. */
   readonly checkedFor: string;
   /** The headlines of the findings that `commonHeadlines` lacks or would misname. */

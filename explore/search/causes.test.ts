@@ -46,6 +46,16 @@ test('random faults add a cause only if no aimed fault explains them, as with a 
   expect([{}, { hasHalfOpenConnection: true }, { hasHalfOpenConnection: true }].map(countAfter)).toEqual([1, 2, 2]);
 });
 
+test.each([
+  ['watch', 2],
+  ['set', 1],
+])('two kinds of violation of %s are %i findings', (checker, count) => {
+  const causes = new Causes();
+  for (const kind of ['lost', 'unexpected'])
+    causes.record({ findings: [{ spec: base, violation: { checker, kind } }], faults: {} });
+  expect(causes.findings(sites)).toHaveLength(count);
+});
+
 test('a finding is dropped if shrinking removes what set it apart', () => {
   const [none, one, two] = [findingWith(), findingWith(kill), findingWith(kill, kill)];
   expect([hasKnownCause(one, none, [none]), hasKnownCause(two, one, [one])]).toEqual([true, true]);

@@ -5,6 +5,7 @@
  * Those of a cluster's situations are also separate if they have neither a situation nor a site in common.
  */
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
+import { properties } from '../../checkers/properties/index.ts';
 import { errorsChecker } from '../../harness/results/errors-without-faults.ts';
 import { beginsFault, type FaultName, isClockFault } from '../../harness/spec/fault.ts';
 import { type FiredFault, type Hit, separateWindows } from './cause-windows.ts';
@@ -12,7 +13,10 @@ import type { Finding, JobReport } from './job.ts';
 import { entriesOf } from './site-schedules.ts';
 
 /** The kinds of the other checkers are anomalies, of which one bug causes several. */
-const checkersWithRules = ['invariants', 'nodes', 'scenario', 'assertions', 'watch', errorsChecker];
+const checkersWithRules = [
+  ...['invariants', 'nodes', 'scenario', 'assertions', errorsChecker],
+  ...properties.filter(({ hasSeparateKinds }) => hasSeparateKinds).map(({ checker }) => checker({}).name),
+];
 
 export const symptomOf = ({ violation: { checker, kind } }: Finding): string =>
   checkersWithRules.includes(checker) ? `${checker} ${kind}` : checker;

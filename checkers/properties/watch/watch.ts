@@ -35,6 +35,7 @@ export const watchProperty: Property = {
   fs: ['change', 'watch', 'poll', 'write', 'final-watch'],
   recognizes: (fs) => (fs.includes('watch') || fs.includes('final-watch')) && isWithin(fs, watchProperty.fs),
   checker: () => watch,
+  hasSeparateKinds: true,
   checkedFor: 'ordered and complete events',
   headlines,
 };
