@@ -80,6 +80,7 @@ test('a search crashes an operation between two system calls, and confirms that 
     /Compared with \d similar runs that pass, only the failing run logs:\n {2}\S+ s n1: created an empty store\n/,
   ];
   expect(stdout.replace(/^ {2}/gm, '')).toMatch(new RegExp(explanation.map(({ source }) => source).join('')));
+  expect(stderr).toContain('looking for the cause: moving the crash');
   expect(stdout).toMatch(
     /The runs reached [23] of 3 situations:\n {2}operation compact +crashed at [1-9] of \d file op/,
   );

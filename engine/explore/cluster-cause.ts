@@ -1,7 +1,7 @@
 /** Connects the experiments that explain a cluster's finding to the simulator. */
 
 import { findCrashWindow } from '../../explore/causes/crash-window-search.ts';
-import type { Repeat, SteppedRun } from '../../explore/causes/experiments.ts';
+import type { Repeat, RepeatedRun, SteppedRun } from '../../explore/causes/experiments.ts';
 import { compareLogs } from '../../explore/causes/passing-neighbours.ts';
 import { recentWorkOf } from '../../explore/causes/recent-work.ts';
 import { type AcknowledgedOp, findUnsyncedWrites } from '../../explore/causes/unsynced-writes-search.ts';
@@ -15,9 +15,11 @@ import type { Results } from '../../harness/results/results.ts';
 import { unrecorded } from '../../harness/run/memory-journal.ts';
 import { faultOpsOf } from '../../harness/spec/fault.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { hasOnlyNativeNodes } from '../../reports/explain/cluster-cause-text.ts';
 import { describeSpan, spansOf } from '../../reports/explain/spans.ts';
 import { performUnwatched, type TestedRun } from '../runs/perform.ts';
+import { ExperimentProgress } from './experiment-progress.ts';
 
 const lastLogsMax = 10;
 const opLengthMax = 60;
@@ -64,6 +66,7 @@ export async function withClusterCause(
   recorded: readonly ProgramStep[],
   registry: Registry,
   signal: AbortSignal | undefined,
+  notify: (message: string) => void = () => {},
 ): Promise<TestedRun> {
   const { spec, results } = outcome;
   const violation = violationOf(results);
@@ -71,8 +74,10 @@ export async function withClusterCause(
   const hasTriggeredFault = entriesOf(spec).some(({ trigger }) => trigger?.startsWith('io:'));
   if (!hasTriggeredFault && !hasOnlyNativeNodes(results)) return outcome;
   const passing: SteppedRun[] = [];
-  const repeat: Repeat = async (changed) => {
+  const progress = new ExperimentProgress(notify);
+  const repeat = async (changed: TestSpec, activity: string): Promise<RepeatedRun | undefined> => {
     if (signal?.aborted) return undefined;
+    progress.beginRun(activity);
     let steps: readonly ProgramStep[] = [];
     const programSteps = (all: readonly ProgramStep[]): void => {
       steps = all;
@@ -88,13 +93,16 @@ export async function withClusterCause(
   };
   const failing = steppedRunOf(outcome, recorded);
   const isNative = hasOnlyNativeNodes(results);
-  const window = await findCrashWindow(spec, failing, repeat);
+  const window = await findCrashWindow(spec, failing, (changed) => repeat(changed, 'moving the crash'));
   // A run whose moved crash has not fired lacks all the lines of a restart.
   const withMovedCrash = passing.filter((run) => crashesIn(run) === crashesIn(failing));
-  const unsyncedWrites = isNative && (await findUnsyncedWrites(spec, failing, acknowledgedOpsOf(outcome), repeat));
+  const repeatWithKills: Repeat = (changed) => repeat(changed, 'replacing power failures with kills');
+  const unsyncedWrites =
+    isNative && (await findUnsyncedWrites(spec, failing, acknowledgedOpsOf(outcome), repeatWithKills));
   const crashWindow = window && unsyncedWrites && !isConfirmed(window) ? undefined : window;
+  const repeatSimilar: Repeat = (changed) => repeat(changed, 'comparing the logs of similar runs');
   const logComparison =
-    (crashWindow || (isNative && !unsyncedWrites)) && (await compareLogs(spec, failing, withMovedCrash, repeat));
+    (crashWindow || (isNative && !unsyncedWrites)) && (await compareLogs(spec, failing, withMovedCrash, repeatSimilar));
   const logsBeforeViolation = isNative && !crashWindow && !unsyncedWrites ? logsBefore(outcome, failing) : [];
   const explanation = {
     ...(crashWindow && { crashWindow }),

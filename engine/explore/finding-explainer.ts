@@ -44,6 +44,8 @@ export interface FindingContext {
   readonly followsInvariant?: boolean;
   /** Ends the experiments that look for a cause. */
   readonly signal?: AbortSignal | undefined;
+  /** Receives the progress of those that explain a cluster's finding. */
+  readonly notify?: (message: string) => void;
 }
 
 const noteOn = (omitted: number, pointer = ''): readonly string[] =>
@@ -72,7 +74,7 @@ export class FindingExplainer implements Explainer {
   }
 
   async explain(outcome: TestedRun, stored: StoredRun, registry: Registry): Promise<TestedRun> {
-    const { isSmallest, followsInvariant, signal } = this.#context;
+    const { isSmallest, followsInvariant, signal, notify } = this.#context;
     const { results, history } = outcome;
     if (evidenceExtent(results, history) === undefined) return outcome;
     if (this.#programSteps?.some(({ text }) => isSql(text))) await loadSqlParser();
@@ -99,7 +101,7 @@ export class FindingExplainer implements Explainer {
     const withExperiments = isOfApplication
       ? (await import('./application-cause.ts')).withCause
       : (await import('./cluster-cause.ts')).withClusterCause;
-    return withExperiments(traced, steps, registry, signal).catch((error) => {
+    return withExperiments(traced, steps, registry, signal, notify).catch((error) => {
       broadcast('warning', `ftest could not look for the cause of the failure: ${error}`);
       return traced;
     });

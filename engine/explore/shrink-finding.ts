@@ -157,6 +157,12 @@ export interface StoredFinding {
   readonly violation: Violation | undefined;
 }
 
+/** Lets a session stop the experiments that explain a finding, and see their progress. */
+export const experimentControlsOf = ({ signal, emit }: Session, isQuiet = false): FindingContext => ({
+  signal,
+  ...(!isQuiet && { notify: (message) => void emit({ type: 'notice', message }) }),
+});
+
 /** Repeats a finding's run, and stores it with its schedule file. */
 export async function storeFinding(
   { spec, violation, ...context }: Finding & FindingContext,

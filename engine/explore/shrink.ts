@@ -25,6 +25,7 @@ import { openRun, type StoredRunInput, withGivenCommand } from '../spec/parts.ts
 import { realShrinkMs, shrinkRealRun } from './real-finding.ts';
 import { RealRuns } from './real-runs.ts';
 import {
+  experimentControlsOf,
   type ShrunkFinding,
   shrinkFinding,
   startProgramWorkers,
@@ -98,7 +99,7 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
     const small = await shrinkFinding(finding, workers, registry, options.forMs, session.signal).finally(() =>
       workers.close(),
     );
-    const stored = await storeFinding({ ...small, signal: session.signal }, registry, options, session);
+    const stored = await storeFinding({ ...small, ...experimentControlsOf(session) }, registry, options, session);
     return { small, stored };
   };
   const { small, stored } = await withCheckpoints(spec, registry, () =>

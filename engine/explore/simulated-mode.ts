@@ -8,7 +8,7 @@ import type { Session } from '../progress.ts';
 import { builtInTargets } from '../registry.ts';
 import type { PreparedTest } from '../spec/prepare-test.ts';
 import type { SearchMode } from './search-mode.ts';
-import { shrinkFinding, startWorkers, storeFinding } from './shrink-finding.ts';
+import { experimentControlsOf, shrinkFinding, startWorkers, storeFinding } from './shrink-finding.ts';
 
 /** The grace period for runs after the search ends. It is capped at half the search's duration. */
 const graceMsMax = 10_000;
@@ -52,10 +52,8 @@ export async function simulatedMode(
       const small = await shrinkFinding({ ...finding, cost }, workers, registry, shrinkForMs, session.signal);
       if (hasKnownCause(finding, small, reported)) return undefined;
       const followsInvariant = !options.keepGoing && reported.length > 0;
-      return {
-        small,
-        stored: await storeFinding({ ...small, followsInvariant, signal: session.signal }, registry, options, session),
-      };
+      const context = { followsInvariant, ...experimentControlsOf(session, options.quiet) };
+      return { small, stored: await storeFinding({ ...small, ...context }, registry, options, session) };
     },
   };
 }
