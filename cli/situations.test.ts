@@ -7,7 +7,8 @@ import { ftestHere } from './testing/here.ts';
 
 const cwd = temporaryFolder();
 
-// A native server. The compaction of its faulty release removes the old file before the new one has its name.
+// A native server. The compaction of its faulty release removes the old file before the new one has its name. The staged release
+// has that bug too, and also discards its items if it restarts in the second of three stages, which only a log line reveals.
 writeFileSync(
   join(cwd, 'server.py'),
   String.raw`import os, socket, sys
@@ -18,7 +19,8 @@ def save(path, mode, text):
         output.flush()
         if mode == 'w' or sys.argv[1] != 'unsynced':
             os.fsync(output.fileno())
-if not os.path.exists(file):
+stages = os.environ['DATA'] + '/stages'
+if not os.path.exists(file) or (os.path.exists(stages) and open(stages).read().endswith('b')):
     print('created an empty store', flush=True)
     save(file, 'w', '')
 items = open(file).read()
@@ -30,8 +32,14 @@ while True:
             pass
         if path == 'compact':
             print('compacting the store', flush=True)
+            if sys.argv[1] == 'staged':
+                save(stages, 'a', 'a')
+                print('entering the second stage', flush=True)
+                save('/tmp/progress', 'a', 'b')
+                save(stages, 'a', 'b')
+                save(stages, 'a', 'c')
             save(file + '.new', 'w', items)
-            if sys.argv[1] == 'faulty':
+            if sys.argv[1] in ('faulty', 'staged'):
                 os.unlink(file)
             os.rename(file + '.new', file)
         elif path:
@@ -60,16 +68,16 @@ const release = (name) => defineTarget({
   operations: [{ name: 'compact', summary: 'Rewrites the file.', run: (endpoint, signal) => call(endpoint, 'compact', signal) }],
   plan: ({ folder }) => ({ command: ['/usr/bin/python3', '-S', 'server.py', name], environment: { DATA: folder }, volumes: [folder] }),
 });
-export default defineConfig({ targets: ['faulty', 'unsynced', 'fixed'].map(release) });`,
+export default defineConfig({ targets: ['faulty', 'staged', 'unsynced', 'fixed'].map(release) });`,
 );
 
 const explore = (target, ...options) =>
-  ftestHere(['explore', target, '--runtime', 'sim', '--workload', 'set', '--seed', '1', '--rounds', '2', ...options], {
+  ftestHere(['explore', target, '--runtime', 'sim', '--workload', 'set', '--seed', '1', '--workers', '1', ...options], {
     cwd,
   });
 
 test('a search crashes an operation between two system calls, and confirms that window', async () => {
-  const { stdout, stderr, code } = await explore('faulty', '--workers', '1', '--keep-going', '--shrink-for', '0.1');
+  const { stdout, stderr, code } = await explore('faulty', '--rounds', '2', '--keep-going', '--shrink-for', '0.1');
   expect(code, stderr).toBe(1);
   const explanation = [
     /Cause: n1 is killed at .*, directly after:\n {2}unlink \S+\/items\n/,
@@ -91,6 +99,24 @@ test('a search crashes an operation between two system calls, and confirms that 
   expect((await ftestHere(['faulty', ...command.split(' '), '--no-report'], { cwd })).code).toBe(1);
 });
 
+test('a crash follows a new kind of log line, and its lost writes are a finding of their own', async () => {
+  const options = '--rounds 4 --keep-going --shrink-for 0.001 --no-report --quiet --json';
+  const { stdout, stderr, code } = await explore('staged', ...options.split(' '));
+  expect(code, stderr).toBe(1);
+  const causes = JSON.parse(stdout).findings.map(({ violation, situation, shrunk: { crashWindow } }) => ({
+    checker: violation.checker,
+    situation,
+    after: crashWindow.after.replace(/\S+\//, ''),
+    lastLog: crashWindow.lastLogs.at(-1),
+  }));
+  const common = { checker: 'set', situation: 'operation compact', lastLog: 'entering the second stage' };
+  expect(causes.toSorted((a, b) => a.after.localeCompare(b.after))).toEqual([
+    { ...common, after: 'fsync stages' },
+    { ...common, after: 'unlink items' },
+  ]);
+  expect(stderr).not.toContain('looking for the cause');
+});
+
 test('a lost write is traced to the missing sync', async () => {
   writeFileSync(join(cwd, 'power.yaml'), 'ftest-schedule: 1\nfaults:\n  - at 0.9 s lose-unfsynced n1\n');
   const run = 'unsynced --runtime sim --schedule power.yaml --time-limit 1 --rate 5 --seed 1 --no-report';
@@ -104,7 +130,7 @@ test('a lost write is traced to the missing sync', async () => {
 });
 
 test.runIf(isThorough)('the fixed release survives those crashes', async () => {
-  const { stdout, stderr, code } = await explore('fixed', '--workers', '1', '--no-report');
+  const { stdout, stderr, code } = await explore('fixed', '--rounds', '2', '--no-report');
   expect(code, stdout + stderr).toBe(0);
   expect(stdout).toMatch(/operation compact +crashed at [1-9] of \d file op/);
 });

@@ -6,7 +6,7 @@
  */
 
 import { getOrInsert } from '../../checkers/group-by.ts';
-import type { IoSite, SiteVisit } from '../../harness/recording/io-sites.ts';
+import { type IoSite, isOnTemporaryFile, type SiteVisit } from '../../harness/recording/io-sites.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { Random } from '../../harness/support/random.ts';
 import { nsPerMs } from '../../history/time-units.ts';
@@ -88,7 +88,6 @@ const demotions = {
 
 /** An operation is routine if each node makes it more often than this. */
 const routineVisitsMin = 4;
-const temporaryFile = /^\S+ \/(?:tmp|dev|run)\//;
 
 /** The options with which the user chooses the load or the crashes. */
 const conflictingOptions = ['timeLimitMs', 'rate', 'burstAt', 'kill', 'restart', 'coldStart', ...outageOptions];
@@ -253,7 +252,7 @@ export class SituationRuns {
     const { survey, baseRank, crash } = run;
     const rank = baseRank + survey.rank + rankAfterLog + (crash === undefined ? 0 : demotions.inRecovery);
     const places: Place[] = [];
-    for (const site of (report.sites ?? []).filter(({ name }) => !temporaryFile.test(name))) {
+    for (const site of report.sites ?? []) {
       for (const visit of usableVisitsOf(site, spec, run, report)) {
         const logKind = visit.afterLog;
         if (logKind === undefined || this.#knownLogs.has(`${baseRank} ${logKind}`)) continue;
@@ -279,7 +278,7 @@ export class SituationRuns {
       ranksOfCalls.find(([pattern]) => pattern.test(call))![1] +
       others.length * demotions.perSituation +
       (count > routineVisitsMin * stage.nodes.length ? demotions.routine : 0) +
-      (temporaryFile.test(name) ? demotions.temporary : 0) +
+      (isOnTemporaryFile(name) ? demotions.temporary : 0) +
       (removesScratchFile(name, all) ? demotions.scratch : 0) +
       (from === (situation.subject ?? from) ? 0 : demotions.otherNode) +
       (crash === undefined ? 0 : demotions.inRecovery)

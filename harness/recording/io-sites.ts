@@ -27,7 +27,7 @@ export interface SiteVisit {
   readonly previousNs: number;
   /** Separates visits that do different work, such as a poll that finds a job from one that finds none. */
   readonly variant?: string;
-  /** The kind of line that the program has logged for the first time since its previous file operation. */
+  /** The kind of line that the program has logged for the first time since its previous file operation, other than on temporary files. */
   readonly afterLog?: string | undefined;
   /** How long the receiver took to respond, if it did. */
   readonly responseNs?: number;
@@ -103,6 +103,9 @@ function previousNsOf(all: readonly ObservedVisit[], position: number): number {
   }
   return -1;
 }
+
+/** Whether a site is an operation on a file that no recovery reads. */
+export const isOnTemporaryFile = (siteName: string): boolean => /^\S+ \/(?:tmp|dev|run)\//.test(siteName);
 
 const read =
   /^(?:select|show|begin|start|table|[hm]?get|head |h?exists|[lxz](?:rev)?range|[hlx]len|[sz]card|smembers|p?ttl|[hsz]?scan|info|ping|hello|client |read|l?stat|f?access|open)/i;

@@ -3,6 +3,7 @@ import { getOrInsert } from '../../../../checkers/group-by.ts';
 import {
   type CallerTimeout,
   type IoSite,
+  isOnTemporaryFile,
   isRead,
   type ObservedVisit,
   sitesOf,
@@ -45,6 +46,13 @@ interface Connection {
 /** The kinds of line that an incarnation has logged, and the latest new one since its last file operation. */
 const loggedKindsOf = (): { readonly all: Set<string>; latest?: string | undefined } => ({ all: new Set() });
 
+function takeNewLogKind(program: Incarnation): string | undefined {
+  const kinds = program.stateOf(loggedKindsOf);
+  const { latest } = kinds;
+  kinds.latest = undefined;
+  return latest;
+}
+
 export interface SiteWatcherOptions {
   readonly nodeIds: readonly string[];
   /** The nodes that have sites. */
@@ -81,10 +89,8 @@ export class SiteWatcher {
     const visit: OpenVisit = { names, kind: 'step', from, to, atNs: sentNs };
     if (this.#options.standInIds.includes(to ?? '')) visit.isToStandIn = true;
     if (kind === 'file' && this.#options.separatesIncarnations) {
-      const kinds = program.stateOf(loggedKindsOf);
       visit.variant = `${from} ${program.machine.starts}`;
-      visit.afterLog = kinds.latest;
-      kinds.latest = undefined;
+      if (!isOnTemporaryFile(names[0])) visit.afterLog = takeNewLogKind(program);
     }
     if (kind === 'request') this.#requested(step, program, visit);
     this.#add(program, visit);
