@@ -98,7 +98,7 @@ describe('ftest explore', () => {
     ];
     const line = ['explore', 'dynamo', ...fixed, '--time-limit', '1', '--seed', '1', '--rounds', '1', '--workers', '1'];
     const { code, stdout } = await ftestHere(line, { cwd });
-    expect(stdout).toMatch(/^12 runs .*linearizable: .*\n {2}npx ftest dynamo /m);
+    expect(stdout).toMatch(/^12 runs .*linearizable: .*\n {2}npx ftest dynamo .*\n {2}The limitation: \w/m);
     expect([code, stdout.split('\n')[1]]).toEqual([2, mentioning('no violation', 'inconclusive')]);
   });
 

@@ -187,7 +187,8 @@ function describeInconclusiveRuns({ progress: { unknown, limits }, doubts }: Exp
       runsOfKind[0];
     const exampleText =
       example && `, for example ${example.checker}: ${displayText(example.reason)}\n  ${asTyped(example.reproduce)}`;
-    return count === 0 ? '' : `${plural(count, 'run')} ${outcomeText}${exampleText ?? ''}\n`;
+    const limitationText = example?.limitation && `  The limitation: ${displayText(example.limitation)}.\n`;
+    return count === 0 ? '' : `${plural(count, 'run')} ${outcomeText}${exampleText ?? ''}\n${limitationText ?? ''}`;
   };
   return describe('unknown', unknown, 'ended as unknown') + describe('limit', limits, 'hit a known limitation');
 }

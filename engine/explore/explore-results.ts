@@ -13,6 +13,7 @@ import { describeUnmodelled } from '../../harness/results/unmodelled.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { PreparedTest } from '../spec/prepare-test.ts';
 import type { AbortedRun } from './aborted-runs.ts';
+import { limitationOf } from './known-limitation.ts';
 import type { Search } from './search.ts';
 import type { ShrinkResults } from './shrink.ts';
 import { storedCommandOf } from './shrink-finding.ts';
@@ -53,8 +54,11 @@ export interface ExploreResults {
   readonly sites?: readonly SiteCoverage[];
   /** The situations that the search has planned for a simulated replicated system. Absent if there is none. */
   readonly situations?: readonly SituationCoverage[];
-  /** For each checker, the first run that was unknown or showed a known limitation. */
-  readonly doubts: readonly (Omit<InconclusiveRun, 'spec'> & { readonly reproduce: string })[];
+  /** For each checker, the first run that was unknown or showed a known limitation. `limitation` is the target's description of that. */
+  readonly doubts: readonly (Omit<InconclusiveRun, 'spec'> & {
+    readonly reproduce: string;
+    readonly limitation?: string;
+  })[];
   /** The first run that ended in each of up to five errors, instead of a verdict. Absent if there is none. */
   readonly abortedRuns?: readonly AbortedRun[];
   /** The ways in which the scenarios or the simulator tested less than they seem to. Absent if there is none. */
@@ -74,7 +78,7 @@ export interface ExploreResults {
 export function resultsOf(
   { exploration, abandoned, aborted }: Search,
   findings: readonly ExploreFinding[],
-  { spec, options }: PreparedTest<'explore'>,
+  { spec, options, test, registry }: PreparedTest<'explore'>,
   signal: AbortSignal,
 ): ExploreResults {
   const { progress, unreached, unreachedCode, sites, situations, runsMin } = exploration;
@@ -82,6 +86,10 @@ export function resultsOf(
     ...run,
     reproduce: storedCommandOf(spec, options),
   });
+  const withLimitation = (run: InconclusiveRun): ExploreResults['doubts'][number] => {
+    const limitation = limitationOf(run, test.system, registry);
+    return { ...withCommand(run), ...(limitation && { limitation }) };
+  };
   const runs = progress.shortRuns + progress.longRuns;
   // A user who gives the number of rounds has decided how many runs are enough.
   const isTooShort = options.rounds === undefined && runs < runsMin;
@@ -111,7 +119,7 @@ export function resultsOf(
     ...(unreachedCode.length === 0 ? {} : { unreachedCode }),
     ...(sites.length === 0 ? {} : { sites }),
     ...(situations.length === 0 ? {} : { situations }),
-    doubts: exploration.inconclusiveRuns.map(withCommand),
+    doubts: exploration.inconclusiveRuns.map(withLimitation),
     ...(exploration.errors.length > 0 && { errorsWithoutFaults: exploration.errors.map(withCommand) }),
     ...(warnings.length + unmodelled.length > 0 && { warnings: [...warnings, ...unmodelled] }),
     findings,

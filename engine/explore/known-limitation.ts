@@ -1,0 +1,21 @@
+/** Names the known limitation that a run of a search has hit. */
+
+import type { InconclusiveRun } from '../../explore/search/job.ts';
+import { specOptions } from '../../harness/options/spec-options.ts';
+import type { Registry } from '../../harness/spec/resolved-test.ts';
+import { guaranteesOf } from '../../harness/systems/guarantees.ts';
+import type { TestedSystem } from '../../harness/systems/target-kind.ts';
+import { versionOf } from '../../harness/systems/versions.ts';
+
+/** Returns the exception that the target documents for the violated guarantee under the run's options, if there is one. */
+export function limitationOf(
+  { kind, checker, spec }: InconclusiveRun,
+  system: TestedSystem,
+  { workloads }: Registry,
+): string | undefined {
+  // After an upgrade, the limitation may be that of another version.
+  if (kind !== 'limit' || specOptions(spec).upgradeTo !== undefined) return undefined;
+  const { guarantees } = versionOf(system, spec, workloads.get(spec.workload)?.service ?? '');
+  const exceptions = new Set(guaranteesOf(guarantees, checker).flatMap(({ except }) => except ?? []));
+  return exceptions.size === 0 ? undefined : [...exceptions].join('; ');
+}
