@@ -1,7 +1,7 @@
 /** `explore` in the simulator. */
 import { availableParallelism } from 'node:os';
 import { hasKnownCause } from '../../explore/search/causes.ts';
-import { type SearchSpace, spaceOf } from '../../explore/search/settings.ts';
+import { type SearchSpace, spaceOf, withoutWorkloads } from '../../explore/search/settings.ts';
 import { stepLimitS } from '../../harness/run/step-limit.ts';
 import { canStartCold } from '../../harness/systems/container-system.ts';
 import type { Session } from '../progress.ts';
@@ -78,15 +78,4 @@ async function simulatedSpaceOf({ spec, registry, given, test }: PreparedTest<'e
 function coldStartsOf({ spec, test: { system } }: PreparedTest<'explore'>): SearchSpace['coldStarts'] {
   if (!canStartCold(spec, system) || builtInTargets.has(system.name)) return undefined;
   return system.kind === 'server' && system.databases !== undefined ? 'always' : 'if-node-js';
-}
-
-function withoutWorkloads(space: SearchSpace, names: readonly string[]): SearchSpace {
-  const kept = (workloads: readonly string[]): readonly string[] => workloads.filter((name) => !names.includes(name));
-  const services = space.services.map(kept).filter(({ length }) => length > 0);
-  const fallback = [space.base.workload];
-  return {
-    ...space,
-    workloads: services.length > 0 ? kept(space.workloads) : fallback,
-    services: services.length > 0 ? services : [fallback],
-  };
 }

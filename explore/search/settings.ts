@@ -148,6 +148,18 @@ export function spaceOf(
   };
 }
 
+/** Removes the workloads that a search skips. The default one remains if no other does. */
+export function withoutWorkloads(space: SearchSpace, names: readonly string[]): SearchSpace {
+  const kept = (workloads: readonly string[]): readonly string[] => workloads.filter((name) => !names.includes(name));
+  const services = space.services.map(kept).filter(({ length }) => length > 0);
+  const fallback = [space.base.workload];
+  return {
+    ...space,
+    workloads: services.length > 0 ? kept(space.workloads) : fallback,
+    services: services.length > 0 ? services : [fallback],
+  };
+}
+
 export const exploredOptionsOf = (system: TestedSystem): readonly TargetOption[] =>
   ('options' in system ? (system.options ?? []) : []).filter(({ isExplored }) => isExplored);
 

@@ -4,13 +4,13 @@ import { defaultSpec } from '../../harness/spec/spec.ts';
 import { randomStream } from '../../harness/support/random.ts';
 import { surveysOfSeries } from '../situations/series.ts';
 import { ProgramRuns } from './program-runs.ts';
-import { spaceOf } from './settings.ts';
+import { spaceOf, withoutWorkloads } from './settings.ts';
 import { withMostFaults } from './tolerant-workloads.ts';
 
 const registry = createRegistry();
 
-function spaceFor(target, fixed = [], changes = {}) {
-  const base = { ...defaultSpec(target, 'register', 1, 3), runtime: 'sim', simulator: 'node' };
+function spaceFor(target, fixed = [], changes = {}, given = {}) {
+  const base = { ...defaultSpec(target, 'register', 1, 3), runtime: 'sim', simulator: 'node', ...given };
   return spaceOf(base, new Set(fixed), { ...registry.targets.get(target), ...changes }, registry, () => false);
 }
 
@@ -46,4 +46,41 @@ test.each([
 ])('no fault is added if %s', (_, ...args) => {
   const space = spaceFor(...args);
   expect(withMostFaults(space)).toBe(space);
+});
+
+/** Returns the runs of the first three turns of presets and situations. */
+function runsOf(space) {
+  const random = randomStream(1, 'test');
+  const runs = new ProgramRuns(space, random, (choose) => choose());
+  const surveys = [0, 1, 2].flatMap((number) => surveysOfSeries(number, space, random));
+  return [...Array.from({ length: 80 }, (_, i) => runs.next(i)), ...surveys].map(({ spec }) => spec);
+}
+
+const isPartitioned = ({ nemesis, schedule }) => /partition|isolate/.test([nemesis, schedule?.faults].join());
+
+test.each([
+  [{ workload: 'lock' }, true, true],
+  [{ workload: 'tasks' }, true, false],
+  // Its only guarantee never holds, so it excludes no fault.
+  [{ workload: 'register', options: { 'target-option': 'reads=plain' } }, false, true],
+])('the user keeps the choice of %j', (given, isInSpace, getsPartitions) => {
+  const { workload } = given;
+  const space = spaceFor('zookeeper', ['workload'], {}, given);
+  expect(space.workloads.includes(workload)).toBe(isInSpace);
+  const specs = runsOf(space);
+  expect(new Set(specs.map((spec) => spec.workload))).toEqual(new Set([workload]));
+  expect(specs.some(isPartitioned)).toBe(getsPartitions);
+});
+
+test.each([
+  [['set'], true],
+  [['set', 'causal', 'causal-reverse'], true],
+  [['set', 'causal', 'causal-reverse', 'lock'], false],
+  [['set', 'causal', 'causal-reverse', 'lock', 'set-full', 'register'], false],
+])('the skipped workloads %j do not return with the further faults', (skipped, hasPartitions) => {
+  const specs = runsOf(withoutWorkloads(spaceFor('zookeeper'), skipped));
+  const others = specs.filter(({ workload }) => workload !== 'register');
+  expect(others.filter(({ workload }) => skipped.includes(workload))).toEqual([]);
+  expect(specs.filter(isPartitioned)).toEqual(others.filter(isPartitioned));
+  expect(specs.some(isPartitioned)).toBe(hasPartitions);
 });
