@@ -84,3 +84,16 @@ test.each([
   expect(specs.filter(isPartitioned)).toEqual(others.filter(isPartitioned));
   expect(specs.some(isPartitioned)).toBe(hasPartitions);
 });
+
+test('every series has disk errors, but only with the workloads that tolerate them', () => {
+  const random = randomStream(1, 'test');
+  const workloadsIn = (number, space) =>
+    surveysOfSeries(number, space, random).flatMap(({ spec }) =>
+      String(spec.schedule.faults).includes('failed-fsync') ? spec.workload : [],
+    );
+  const space = spaceFor('zookeeper');
+  expect(workloadsIn(0, space)).toEqual(['set', 'set']);
+  const later = [3, 6, 9, 12, 15].flatMap((number) => workloadsIn(number, space));
+  expect(withMostFaults(space).workloads).toEqual(expect.arrayContaining(later));
+  expect(workloadsIn(0, spaceFor('zookeeper', ['workload']))).toEqual([]);
+});

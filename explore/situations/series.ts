@@ -3,12 +3,13 @@
 import { specOptions } from '../../harness/options/spec-options.ts';
 import { secondsOf } from '../../harness/schedule/fault-syntax.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
-import type { Random } from '../../harness/support/random.ts';
+import { type Random, randomStream } from '../../harness/support/random.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { chooseSpec, chooseTuning, type SearchSpace, targetOptionsOf, withChosenOptions } from '../search/settings.ts';
 import { withBursts, withScheduleOf } from '../search/site-schedules.ts';
-import { spaceOfTurn } from '../search/tolerant-workloads.ts';
+import { spaceOfTurn, withMostFaults } from '../search/tolerant-workloads.ts';
 import {
+  diskErrorOf,
   isolationOf,
   loadWithOption,
   longAbsenceOf,
@@ -49,6 +50,7 @@ const ranks = {
   options: 1,
   sessions: 0.75,
   perRound: 0.5,
+  diskError: 1.25,
   overlap: 1.5,
   step: 0.1,
 };
@@ -151,14 +153,27 @@ class Series {
       ...(isTuned || this.#space.tuningParameters.length === 0 ? isolationOf(stage) : []),
     ];
     const first = this.#surveysOf({}, ranks.situation, (stage) => [...situationsOf(stage), ...absences(stage)]);
-    return [...first, ...this.#overlaps(), ...this.#repeatedOperations(), ...this.#sessions(), ...this.#options()];
+    return [
+      ...first,
+      ...this.#overlaps(),
+      ...this.#repeatedOperations(),
+      ...this.#sessions(),
+      ...this.#options(),
+      ...this.#diskErrors(),
+    ];
   }
 
-  #surveysOf(changes: Partial<Choices>, rank: number, situations: Situations): readonly Survey[] {
+  #surveysOf(
+    changes: Partial<Choices>,
+    rank: number,
+    situations: Situations,
+    space = this.#space,
+    random = this.#random,
+  ): readonly Survey[] {
     const choices = { ...this.#defaults, ...changes };
-    const stage = stageOf(choices, this.#space, this.#random);
+    const stage = stageOf(choices, space, random);
     return situations(stage).map((situation) => {
-      const spec = specOf(situation, choices, this.#space, this.#random);
+      const spec = specOf(situation, choices, space, random);
       return { situation, stage, spec, bootSeed: this.#bootSeed, rank };
     });
   }
@@ -209,6 +224,17 @@ class Series {
         this.#surveysOf({ workload, tuning: [choice] }, ranks.options, () => [loadWithOption(choice)]),
       ),
     );
+  }
+
+  /** Every series has them if any workload tolerates them. One of two nodes is a follower. */
+  #diskErrors(): readonly Survey[] {
+    const space = withMostFaults(this.#space);
+    const { workload: usual } = this.#defaults;
+    const workload = space.workloads.includes(usual) ? usual : space.base.workload;
+    const onTwoNodes: Situations = (stage) => stage.nodes.slice(0, 2).flatMap((node) => diskErrorOf(stage, node));
+    // The other situations are then the same whether or not the search allows disk errors.
+    const random = randomStream(this.#bootSeed, 'disk errors');
+    return this.#surveysOf({ workload }, ranks.diskError, onTwoNodes, space, random);
   }
 
   #overlaps(): readonly Survey[] {

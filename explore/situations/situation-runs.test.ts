@@ -88,6 +88,24 @@ describe('the situations', () => {
     );
   });
 
+  test('fail a sync of a slow disk during a burst, and later restart its node', () => {
+    const diskErrorsOf = (nemeses) =>
+      surveysOf(0, { nemeses }).filter(({ situation }) => situation.name === 'restart after a disk error');
+    const surveys = diskErrorsOf(['kill', 'failed-fsync', 'slow-disk']);
+    const subjects = surveys.map(({ spec }) => entriesOf(spec)[0].fault.nodes[0]);
+    expect(new Set(subjects).size).toBe(2);
+    expect(surveys[0].spec.options['burst-at']).toBe('0.5');
+    expect(surveys[0].spec.schedule.faults.map((entry) => entry.replace(subjects[0], 'N'))).toEqual([
+      'at 0.4 s slow-disk N 32 times',
+      'at 0.505 s failed-fsync N',
+      'at 0.8 s restore-disks',
+      'at 2.5 s kill N',
+      'at 2.8 s start N wait 0 ms',
+    ]);
+    expect(String(diskErrorsOf(['kill', 'failed-fsync'])[0].spec.schedule.faults)).not.toContain('slow-disk');
+    expect(diskErrorsOf(['kill', 'slow-disk'])).toEqual([]);
+  });
+
   test("keep to the user's nemeses, size, and workload", () => {
     const fields = { fixed: ['nemesis', 'nodes', 'workload'], base: { nemesis: ['kill'] } };
     const specs = [0, 1, 2, 3].flatMap((number) => surveysOf(number, fields)).map(({ spec }) => spec);

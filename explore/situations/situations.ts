@@ -21,7 +21,7 @@ export interface Situation {
   readonly burstsMs?: readonly number[];
   /** Default: a few ops in each phase. */
   readonly rate?: number;
-  /** Set if other situations have the same file operations in cheaper runs. */
+  /** Set if no crash is aimed at its file operations, because other situations have them in cheaper runs. */
   readonly isWithoutCrashes?: boolean;
 }
 
@@ -49,6 +49,9 @@ const maintenance = { burstsMs: [240, 260, 280, 300], atMs: 310, lengthMs: 1500 
  * Frequent maintenance meets the clients' own work in any state. Rarer maintenance leaves them the time to react to each round.
  */
 const repetition = { periodsMs: [400, 400, 50], lengthMs: 3000, rate: 100 };
+
+/** The disk is slow from before a burst, and the sync fails within that burst, so that writes are waiting behind it. */
+const diskError = { slowFactor: 32, slowLeadMs: 100, intoBurstMs: 5 };
 
 const opsOfLongAbsence = 200;
 
@@ -191,6 +194,26 @@ export function isolationOf({ nodes: [subject, ...others], phaseMs, nemeses }: S
   const lengthMs = 7 * phaseMs;
   const rate = (1000 * opsOfLongAbsence) / (5 * phaseMs);
   return [{ name: 'catch-up after an isolation', steps, fromMs: 5 * phaseMs, lengthMs, subject: subject!, rate }];
+}
+
+/**
+ * A node's disk falls behind its peers, fails one sync, and recovers. A node that survives the error may then have writes in memory
+ * that its disk lacks, which only a later restart reveals.
+ */
+export function diskErrorOf({ crash, phaseMs, nemeses }: Stage, subject: string): readonly Situation[] {
+  if (!nemeses.includes('failed-fsync')) return [];
+  const { slowFactor, slowLeadMs, intoBurstMs } = diskError;
+  const atMs = phaseMs / 4;
+  const slowdown = [atMs - slowLeadMs, `slow-disk ${subject} ${slowFactor} times`] as const;
+  const steps = [
+    ...(nemeses.includes('slow-disk') ? [slowdown] : []),
+    [atMs + intoBurstMs, `failed-fsync ${subject}`],
+    [atMs + restartMs, 'restore-disks'],
+    [atMs + phaseMs, `${crash} ${subject}`],
+    [atMs + phaseMs + restartMs, startOf([subject])],
+  ] as const;
+  const name = 'restart after a disk error';
+  return [{ name, steps, fromMs: atMs, lengthMs: 2 * phaseMs, burstsMs: [atMs], isWithoutCrashes: true }];
 }
 
 /**
