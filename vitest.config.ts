@@ -25,7 +25,7 @@ const native = [
   'cli/commands/{races,record}.test.ts',
   'cli/holds.test.ts',
   'cli/commands/init/check-app.test.ts',
-  'cli/{rules,situations}.test.ts',
+  'cli/{rules,simulated-servers,situations}.test.ts',
   'engine/simulator/{move-to-supervisor,yield-points}.test.ts',
   'runtime/user-tests/command-scenario.test.ts',
   'engine/races/{confirmations,generated-services,harvest,harvest-workers,inside-statements,jobs,long-test,queues,ranking,search,search-order,shortcuts,kinds-search,shared-connection-search,warm-up}.test.ts',

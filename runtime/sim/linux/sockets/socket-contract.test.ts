@@ -17,7 +17,7 @@ describeContract('sockets.py', {
       reason: 'a Unix socket gets POLLERR only if it can still write',
     },
     data_after_shutdown_for_reading: { simulated: '', reason: 'a Unix socket discards such data, as POSIX allows' },
-    data_arrives_during_the_write: { simulated: false, reason: 'loopback has a latency of 20 µs' },
+    data_arrives_during_the_write: { simulated: false, reason: 'data on loopback arrives shortly after the write' },
     unusual_flags: { simulated: ['ENOTSUP', 'ENOTSUP', 'x', 'ENOTSUP'], reason: 'these flags are only reported' },
   },
   reported: [

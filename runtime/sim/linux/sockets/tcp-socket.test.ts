@@ -76,3 +76,15 @@ test.runIf(hasPython).each([
   });
   expect(result.output).toMatch(outcome);
 });
+
+test.runIf(hasPython)('data within one machine does not end a step', async () => {
+  const messages = 1000;
+  const code = `import _socket
+server = _socket.socket(); server.bind(('', 80)); server.listen()
+near = _socket.socket(); near.connect((b'127.0.0.1', 80))
+far = _socket.socket(fileno=server._accept()[0])
+print(sum(near.send(b'x') and len(far.recv(1)) for _ in range(${messages})))`;
+  const { result, transcript } = await onMachines(1, (add) => add('n1').python(code).ended);
+  expect(result.output).toBe(`${messages}`);
+  expect(transcript.steps.length).toBeLessThan(messages / 4);
+});

@@ -426,4 +426,69 @@ def sendfile_of_more_than_the_buffers():
     return blocking, near.sendfile(open(file, 'rb')), received() == 2 * data
 
 
+def used_pair():
+    """Returns nonblocking ends that have exchanged data, so that the supervisor recognizes them and carries their data itself."""
+    ends = pair()
+    for sender, receiver in [ends, ends[::-1]] * 2:
+        sender.setblocking(False)
+        sender.send(b'x')
+        settle()
+        receiver.recv(1)
+    return ends
+
+
+@probe
+def used_connection_keeps_its_order_beyond_the_buffers():
+    near, far = used_pair()
+    parts = [bytes([number]) * (1 + number * 997) for number in range(100)]
+    far.setblocking(True)
+    near.setblocking(True)
+    received = in_background(lambda: time.sleep(0.05) or b''.join(iter(lambda: far.recv(30_000), b'')))
+    for part in parts:
+        near.sendall(part)
+    near.close()
+    return received() == b''.join(parts)
+
+
+@probe
+def used_connection_after_its_peer_has_gone():
+    def answers(end):
+        near, far = used_pair()
+        end(near, far)
+        return [settle() or answer(*call) for call in [(near.recv, 1), (near.send, b'x'), (near.send, b'x')]]
+
+    def close_with_unread_data(near, far):
+        near.send(b'x')
+        settle()
+        far.close()
+
+    return answers(lambda near, far: far.close()), answers(lambda near, far: abort(far)), answers(close_with_unread_data)
+
+
+@probe
+def used_descriptor_that_becomes_blocking():
+    near, far = used_pair()
+    before = answer(os.read, near.fileno(), 1)
+    os.set_blocking(os.dup(near.fileno()), True)
+    received = in_background(os.read, near.fileno(), 1)
+    settle()
+    far.send(b'y')
+    return before, received()
+
+
+@probe
+def used_descriptor_that_is_replaced():
+    (near, far), (reader, writer) = used_pair(), os.pipe()
+    number = near.detach()
+    os.dup2(reader, number)
+    received = in_background(os.read, number, 1)
+    settle()
+    os.write(writer, b'y')
+    from_pipe = received()
+    os.dup2(nonblocking().detach(), number)
+    unconnected = answer(os.read, number, 1), answer(os.write, number, b'x')
+    os.close(number)
+    return from_pipe, unconnected, answer(os.read, number, 1)
+
+
 main()

@@ -1,0 +1,31 @@
+import { spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { hasSupervisor } from '../runtime/sim/linux/testing/machines.ts';
+import { ftest, temporaryFolder } from './testing/ftest.ts';
+
+const store = temporaryFolder();
+const canSimulate = (program) => hasSupervisor && spawnSync(program, ['--version']).status === 0;
+
+describe('a built-in server gives the same run from the cached scripts as from the library', () => {
+  test.for([
+    { target: 'antietcd', nemesis: 'kill' },
+    { target: 'etcd', nemesis: 'kill', program: 'etcd' },
+    { target: 'nats', nemesis: 'none', program: 'nats-server' },
+  ])('$target', async ({ target, nemesis, program }, { skip }) => {
+    skip(program !== undefined && !canSimulate(program));
+    const args = `${target} --runtime sim --nemesis ${nemesis} --nemesis-interval 0.5 --time-limit 1 --rate 10 --seed 1 --json`;
+    const runWith = async (environment) => {
+      const { stdout } = await ftest([...args.split(' '), '--store', store], { environment });
+      const { valid, history, checkers } = JSON.parse(stdout);
+      const folder = join(store, 'latest/nodes');
+      const logs = readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8'));
+      return { valid, history, checkers, logs };
+    };
+    const run = await runWith({});
+    expect(run.checkers.recovery.valid).toBe(true);
+    expect(run).toEqual(await runWith({ FTEST_DEBUG: '1' }));
+    expect(readdirSync(new URL('../dist/compiled', import.meta.url)).join()).toContain('simulator-');
+  });
+});
