@@ -29,3 +29,16 @@ describe('a built-in server gives the same run from the cached scripts as from t
     expect(readdirSync(new URL('../dist/compiled', import.meta.url)).join()).toContain('simulator-');
   });
 });
+
+test('a built-in server that needs an image fails as in the library if there is no Docker', async () => {
+  const errorWith = async (environment) => {
+    const args = ['cockroachdb', '--runtime', 'sim', '--seed', '1', '--store', store];
+    const { exitCode, stderr } = await ftest(args, {
+      environment: { DOCKER_HOST: `unix://${store}/none`, ...environment },
+    });
+    return { exitCode, message: stderr.split('\n').find((line) => line.startsWith('ftest:')) };
+  };
+  const error = await errorWith({});
+  expect(error.message).toContain('cockroachdb/cockroach');
+  expect(error).toEqual(await errorWith({ FTEST_DEBUG: '1' }));
+});

@@ -7,6 +7,9 @@ import { defaultConfigNames } from '../../engine/config/config.ts';
 import type { GivenOptions } from '../../engine/options/table.ts';
 import { builtInTargets, fullTargetName } from '../../engine/registry.ts';
 import { withOptimizer } from '../../harness/support/optimizer.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
+import { simulatedImageOf } from '../../harness/systems/container-settings.ts';
+import { firstPlan } from '../../harness/systems/validate-target.ts';
 import { targets } from '../../targets/reference/index.ts';
 import { runCommand as runHere } from './run.ts';
 
@@ -28,10 +31,16 @@ const serverOptions: ReadonlySet<string> = new Set<keyof GivenOptions<'test'>>([
 const shortRunOpsMax = 12_000;
 const shortRunFlags = { 'interrupt-budget': 600_000, 'max-inlined-bytecode-size-cumulative': 100 };
 
+/** The script cannot fetch or unpack an image. The library reports the error of a plan that throws. */
+function isInstalledServer(target: string): boolean {
+  const system = builtInTargets.get(target);
+  return system?.kind === 'server' && orUndefined(() => simulatedImageOf(firstPlan(system)) === undefined) === true;
+}
+
 export const runCommand: typeof runHere = async (args, options) => {
   const { runs, forMs, timeLimitMs = 60_000, rate = 100 } = options;
   const target = fullTargetName(args[0] ?? '');
-  const isSimulatedServer = builtInTargets.get(target)?.kind === 'server' && options.runtime === 'sim';
+  const isSimulatedServer = options.runtime === 'sim' && isInstalledServer(target);
   const isPlain = Object.entries(options).every(
     ([name, value]) => value === undefined || plainOptions.has(name) || (isSimulatedServer && serverOptions.has(name)),
   );

@@ -226,7 +226,7 @@ class Series {
     );
   }
 
-  /** Every series has them if any workload tolerates them. One of two nodes is a follower. */
+  /** Returns a disk error on each of two nodes, so that at least one hits a follower, if any workload tolerates it. */
   #diskErrors(): readonly Survey[] {
     const space = withMostFaults(this.#space);
     const { workload: usual } = this.#defaults;

@@ -21,7 +21,7 @@ export interface Situation {
   readonly burstsMs?: readonly number[];
   /** Default: a few ops in each phase. */
   readonly rate?: number;
-  /** Set if no crash is aimed at its file operations, because other situations have them in cheaper runs. */
+  /** Set if no crash is aimed at its file operations. */
   readonly isWithoutCrashes?: boolean;
 }
 

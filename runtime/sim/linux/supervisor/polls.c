@@ -66,11 +66,9 @@ void handle_epoll_wait(struct thread *thread) {
   uint64_t mask_address = thread->call.number == SYS_epoll_pwait ? thread->call.arguments[4] : 0;
   if ((int)thread->call.arguments[2] <= 0) return proceed(thread);
   thread->has_polled_as_go |= is_go_poller(thread);
-  // Most waits end directly after the scheduler's poll, which need not be repeated.
-  if (has_current_poll(thread) && thread->has_no_signal) {
-    if (thread->was_ready) return proceed(thread);
-    if (thread->deadline <= shared->now) return finish_call(thread, 0);
-  }
+  // A timeout often directly follows the scheduler's poll, which need not be repeated.
+  bool is_due = was_just_polled_in_vain(thread) && thread->deadline <= shared->now;
+  if (is_due && thread->has_no_signal) return finish_call(thread, 0);
   watch(thread, thread->call.arguments[0], POLLIN);
   wait_for_any(thread, (struct poll_form){.timeout_index = 3, .mask_address = mask_address}, true);
 }

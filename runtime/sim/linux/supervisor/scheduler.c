@@ -59,9 +59,9 @@ void wake(struct thread *thread) {
   thread->wait = NOT_WAITING;
 }
 
-/* Whether `was_ready` still holds for a thread that has just got its turn. */
-bool has_current_poll(const struct thread *thread) {
-  return thread->is_retry && thread->polled_in_period == period;
+/* Whether nothing has run since a poll found none of the thread's descriptors ready. */
+bool was_just_polled_in_vain(const struct thread *thread) {
+  return thread->is_retry && thread->unready_period == period;
 }
 
 /* Lets the kernel execute the call as it is, which must not block. */
@@ -194,10 +194,10 @@ static void poll_waiting_threads(void) {
   }
   for (struct thread *thread = threads; thread != NULL; thread = thread->next) {
     if (thread->watched_count == 0) continue;
-    thread->was_ready = false;
-    thread->polled_in_period = period;
-    for (size_t i = 0; i < thread->watched_count; i++) thread->was_ready |= result++->revents != 0;
-    if (thread->was_ready) wake(thread);
+    bool is_ready = false;
+    for (size_t i = 0; i < thread->watched_count; i++) is_ready |= result++->revents != 0;
+    thread->unready_period = is_ready ? 0 : period;
+    if (is_ready) wake(thread);
   }
 }
 

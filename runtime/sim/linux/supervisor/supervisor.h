@@ -135,9 +135,8 @@ struct thread {
   /* The supervisor's copies of the descriptors that end the wait. */
   struct pollfd *watched;
   size_t watched_count;
-  /* The result of the last poll of those descriptors. See `has_current_poll`. */
-  bool was_ready;
-  uint64_t polled_in_period;
+  /* The last period in which none of them was ready. */
+  uint64_t unready_period;
 
   struct thread *next;
 };
@@ -473,7 +472,7 @@ void run_until(int64_t horizon);
 void end_step_soon(void);
 void suspend(struct thread *thread, enum wait_kind wait, int64_t wakes_at);
 void wake(struct thread *thread);
-bool has_current_poll(const struct thread *thread);
+bool was_just_polled_in_vain(const struct thread *thread);
 handler handle_yield, proceed;
 void count_idle_call(struct thread *thread);
 
