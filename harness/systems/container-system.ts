@@ -148,6 +148,8 @@ export interface Placement {
    * needs this only to find other files of the installation, such as jars.
    */
   readonly programDir?: string;
+  /** Set if the node runs in the simulator. */
+  readonly isSimulated?: true;
   /** Set in the runs of `races`. They are short, and never crash a database. */
   readonly isRaceSearch?: true;
   /** The connection URL of each of the target's `databases`, by name. ftest always sets it. */

@@ -463,6 +463,7 @@ export class SystemNodes implements Hosting {
       ...placement,
       ...(credentials && { tls }),
       ...absoluteProgramDirOf(spec),
+      ...(spec.runtime === 'sim' && { isSimulated: true as const }),
       ...(spec.trial && { isRaceSearch: true as const }),
       options: targetOptions,
       urls: urlsOf(this.#system, placement.members),

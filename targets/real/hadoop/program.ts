@@ -37,12 +37,19 @@ export const jvmFlags = [
   '-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote',
 ].join(' ');
 
+/**
+ * A data node waits for another thread in a loop without system calls, in which the interpreter counts its passes. With this flag the
+ * thread waits for the loop to be compiled, so that the simulator can run the other one.
+ */
+const simulatorFlags = ['-Xbatch'];
+
 export type Settings = Readonly<Record<string, string | number | boolean | undefined>>;
 
 export interface Program {
   readonly system: keyof typeof jarsOf;
   /** The folder of `--program-dir`, if it selects the jars of this program. */
   readonly programDir?: string | undefined;
+  readonly isSimulated?: true | undefined;
   readonly heapMb: number;
   /** The main class, preceded by JVM flags and followed by arguments. */
   readonly main: string;
@@ -70,7 +77,7 @@ const plainDf = `printf '#!/bin/sh\\n/bin/df "\${@}" | tr -d %%' > ${buildFolder
 
 /** Returns a bash script that starts the program. On first start it compiles the sources against the node's jars. */
 export function commandOf(program: Program): string {
-  const { system, heapMb, main, systemProperties, tls } = program;
+  const { system, heapMb, main, systemProperties, tls, isSimulated } = program;
   const classes = `${buildFolder}/${system}`;
   const propertyFlags = Object.entries({
     'ftest.port': gatewayPort,
@@ -93,6 +100,6 @@ export function commandOf(program: Program): string {
     versionOf[system].command(jarsFor(program)),
     ...(system === 'hdfs' ? [plainDf] : []),
     ...guarded,
-    java(main),
+    java(...(isSimulated ? simulatorFlags : []), main),
   ].join('\n');
 }

@@ -83,9 +83,14 @@ const filesOf = (placement: Placement, extra: Settings = {}): Readonly<Record<st
   ...(placement.tls && { 'ssl-server.xml': storesOf('server'), 'ssl-client.xml': storesOf('client') }),
 });
 
-const programOf = ({ tls, programDir }: Placement, main: string, ...sources: readonly string[]): Program => ({
+const programOf = (
+  { tls, programDir, isSimulated }: Placement,
+  main: string,
+  ...sources: readonly string[]
+): Program => ({
   system: 'hdfs',
   programDir,
+  isSimulated,
   heapMb: 384,
   main,
   tls,

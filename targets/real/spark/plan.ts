@@ -97,13 +97,14 @@ const encrypted: Settings = {
 };
 
 const sparkProgram = (
-  { tls, programDir }: Placement,
+  { tls, programDir, isSimulated }: Placement,
   main: string,
   settings: Settings = {},
   sources: readonly string[] = [],
 ): Program => ({
   system: 'spark',
   programDir,
+  isSimulated,
   heapMb: 768,
   main: [...openedPackages.map((name) => `--add-opens=java.base/${name}=ALL-UNNAMED`), main].join(' '),
   systemProperties: { ...clusterSettings, ...(tls && encrypted), ...settings },
@@ -139,7 +140,7 @@ const files = {
 };
 
 function programsOf(placement: Placement): Readonly<Record<string, Program>> {
-  const { role, options } = placement;
+  const { role, options, isSimulated } = placement;
   if (role === 'worker') {
     const flags = `--port ${ports.worker} --webui-port ${workerWebPort} --cores 2 --memory 512m --work-dir ${volume}/work`;
     return { worker: sparkProgram(placement, `org.apache.spark.deploy.worker.Worker ${flags} ${master}`) };
@@ -154,7 +155,7 @@ function programsOf(placement: Placement): Readonly<Record<string, Program>> {
   ];
   return {
     driver: sparkProgram(placement, 'Driver', applicationSettings(options), sources),
-    hdfs: { system: 'hdfs', heapMb: 384, main: 'Store', sources: ['hadoop/Daemons', 'spark/Store'] },
+    hdfs: { system: 'hdfs', isSimulated, heapMb: 384, main: 'Store', sources: ['hadoop/Daemons', 'spark/Store'] },
   };
 }
 
