@@ -79,8 +79,7 @@ export const entries: readonly Entry[] = [
     onFixed: 'no violation in a search of five CPU minutes and 17 runs.',
     simulated: {
       command: 'explore postgres --runtime sim --seed 1 --for 10m',
-      result:
-        '`explore` finds it after six minutes with seed 1 and one worker. The growth of its contention runs was tuned with this bug known.',
+      result: '`explore` finds it with seed 1. The growth of its contention runs was tuned with this bug known.',
     },
   },
   {
@@ -130,7 +129,7 @@ export const entries: readonly Entry[] = [
       rests on etcd's table of bugs, its changelog, and its source. Debian's 3.4.23 is affected too.`,
     command:
       'etcd --runtime namespace --workload watch --nodes 1 --concurrency 6 --time-limit 10 --nemesis operation --operation compact --seed 2',
-    foundBy: 'chosen options; in the simulator, `explore` without hints',
+    foundBy: 'chosen options',
     affected: oldEtcd,
     onAffected:
       'found in 3 of 4 runs with the seeds 1 to 4, each with 10 s of load. Without hints, `explore` found it in 1 of 3 searches, after 8 runs; the others ended at `etcd-14370`.',
@@ -138,7 +137,8 @@ export const entries: readonly Entry[] = [
     onFixed: 'valid in 4 of 4 runs.',
     simulated: {
       command: longEtcdSearch,
-      result: '`explore` finds it with seed 1, in repeated operations. Their period was tuned with this bug known.',
+      result:
+        '`explore` has found it in repeated operations, whose period was tuned with this bug known. With seed 1, it misses it in six CPU minutes, and in ten on 3.5.2.',
     },
   },
   {
@@ -243,6 +243,24 @@ export const entries: readonly Entry[] = [
       command: 'explore zookeeper --runtime sim --seed 1 --for 5m',
       result: `\`explore\` finds it with the seeds 1 to 3, and names the rename of
         \`currentEpoch\` as the cause. The search's situations were tuned with this bug known.`,
+    },
+  },
+  {
+    name: 'zookeeper-4882',
+    kind: 'published',
+    title: 'ZooKeeper: a disk error leaves a gap in the log',
+    about: `A follower applies writes that it has not logged yet. If its sync then fails, it rejoins without ever logging them
+      ([ZOOKEEPER-4882](https://github.com/apache/zookeeper/pull/2268)). After its next restart, 3.9.3 lacks those writes, and 3.9.6
+      does not start, but logs \`Committed proposal cached out of order\`.`,
+    command: 'zookeeper --runtime namespace --schedule docs/examples/zookeeper-disk-error.yaml --seed 1',
+    foundBy: 'in the simulator, `explore` without hints',
+    affected: maven('zookeeper', '3.9.6'),
+    onAffected: 'found in 1 of 1 runs, which took 220 s.',
+    onFixed: noFix,
+    simulated: {
+      command: 'explore zookeeper --runtime sim --seed 1 --for 10m --keep-going',
+      result:
+        '`explore` finds it on 3.9.3 with seed 1, in the restart after a disk error. That situation was added with this bug known.',
     },
   },
   {
