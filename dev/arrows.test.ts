@@ -223,6 +223,8 @@ function arrowViolations({ path, text }: SourceFile): string[] {
   if (allowed === undefined) return [`${path} is not in the layer table`];
   const violations: string[] = [];
   for (const { specifier, typeOnly } of importsOf(text)) {
+    // A cached script cannot import its packages itself. The imports in its source are checked there.
+    if (path === 'harness/support/cached-script.ts' && specifier === '(id)') continue;
     if (specifier.startsWith('(')) violations.push(`${path} imports an expression: ${specifier}`);
     if (!specifier.startsWith('.')) continue;
     const target = join(dirname(path), specifier);
