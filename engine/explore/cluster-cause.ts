@@ -103,6 +103,7 @@ export async function withClusterCause(
   const repeatSimilar: Repeat = (changed) => repeat(changed, 'comparing the logs of similar runs');
   const logComparison =
     (crashWindow || (isNative && !unsyncedWrites)) && (await compareLogs(spec, failing, withMovedCrash, repeatSimilar));
+  if (signal?.aborted) notify('the experiments were interrupted, so the explanation may be incomplete');
   const logsBeforeViolation = isNative && !crashWindow && !unsyncedWrites ? logsBefore(outcome, failing) : [];
   const explanation = {
     ...(crashWindow && { crashWindow }),
