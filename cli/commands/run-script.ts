@@ -20,7 +20,7 @@ const plainOptions: ReadonlySet<string> = new Set<keyof GivenOptions<'test'>>([
   ...(['store', 'report', 'junit', 'json', 'quiet'] as const),
 ]);
 
-/** The further options of a server that do not, with `--runtime sim`. */
+/** The further options that the script supports for a built-in server with `--runtime sim`. */
 const serverOptions: ReadonlySet<string> = new Set<keyof GivenOptions<'test'>>([
   'runtime',
   'programDir',
