@@ -130,6 +130,8 @@ export function checkProgramDir(system: TestedSystem, spec: TestSpec): void {
   }
   const other = firstFlagSet(spec, 'image', 'dockerfile');
   if (other !== undefined) throw SpecError.conflict(`--program-dir and --${other} cannot be combined`);
+  if (!existsSync(programDir))
+    throw SpecError.fileAccess(`--program-dir ${programDir} does not exist: name the folder of an installation`);
   for (const [id, plan] of plansOf(system, spec, { programDir })) {
     if (databaseOfNode(system, id) === undefined) withProgramDir(plan, programDir);
   }

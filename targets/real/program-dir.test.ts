@@ -90,3 +90,32 @@ test('--program-dir conflicts with --image', () => {
   const spec = specOf(etcd, installation('etcd'), { image: 'etcd:3.5' });
   expect(() => checkProgramDir(etcd, spec)).toThrow(errorWith('conflict', '--image'));
 });
+
+test('a missing folder is named as such', () => {
+  const etcd = withKind(realSystems.get('etcd'));
+  const missing = join(installation(), 'missing');
+  expect(() => checkProgramDir(etcd, specOf(etcd, missing))).toThrow(errorWith('file-access', missing, 'not exist'));
+});
+
+/** Returns the first plan of a release whose executable has this text. */
+function planWith(name, executable, options = {}) {
+  const system = withKind(realSystems.get(name));
+  const root = installation();
+  writeFileSync(join(root, name), executable);
+  const [[, plan]] = plansOf(system, specOf(system, root, options));
+  return plan;
+}
+
+test.each([
+  ['snapshot-count experimental-compaction-batch-limit', 'ETCD_EXPERIMENTAL_COMPACTION_BATCH_LIMIT'],
+  ['snapshot-count compaction-batch-limit', 'ETCD_COMPACTION_BATCH_LIMIT'],
+  ['#!/bin/sh', 'ETCD_EXPERIMENTAL_COMPACTION_BATCH_LIMIT'],
+])('an etcd that contains "%s" gets only %s', (executable, variable) => {
+  const { environment } = planWith('etcd', executable, { 'target-option': 'compaction-batch-limit=8' });
+  expect(environment).toEqual({ [variable]: '8' });
+});
+
+test('PostgreSQL gets the setting jit only if it knows it', () => {
+  expect(String(planWith('postgres', 'max_connections jit_above_cost').entrypoint)).toContain('-c jit=');
+  expect(String(planWith('postgres', 'max_connections').entrypoint)).not.toContain('-c jit=');
+});

@@ -124,7 +124,7 @@ export const etcd = defineServer({
  * depend on them.
  */
 function plan(placement: Placement): ContainerPlan {
-  const { joined, tls, options } = placement;
+  const { joined, tls } = placement;
   const flags = {
     // A subfolder, because etcd wants to create it with private permissions. A rejoining member needs an empty one.
     ...memberFlags(placement, `${volume}/data${joined ?? ''}`),
@@ -144,7 +144,7 @@ function plan(placement: Placement): ContainerPlan {
     // No path, because it differs between images.
     entrypoint: ['etcd'],
     command: flagsOf(flags),
-    environment: tuningEnvironment(options),
+    environment: tuningEnvironment(placement),
     volumes: [volume],
   };
 }

@@ -1,5 +1,8 @@
 /** etcd's tuning parameters. Low values make snapshots, batched compactions, and backend commits frequent. */
+import type { Placement } from '../../../harness/systems/container-system.ts';
+import { findIn } from '../../../harness/systems/program-dir.ts';
 import type { TuningParameter } from '../../../node-contract/system.ts';
+import { lacksSetting } from '../known-settings.ts';
 
 const parameters: readonly (TuningParameter & { readonly variable: string })[] = [
   {
@@ -38,14 +41,21 @@ const parameters: readonly (TuningParameter & { readonly variable: string })[] =
 
 export const tuningParameters: readonly TuningParameter[] = parameters.map(({ variable: _, ...rest }) => rest);
 
+/** 3.7 knows the experimental settings only without their prefix, and 3.6 does not start if it gets both names. */
+function variableIn(programDir: string | undefined, variable: string): string {
+  const server = programDir === undefined ? undefined : findIn(programDir, 'etcd');
+  const isRenamed = lacksSetting(server, 'experimental-compaction-batch-limit', 'snapshot-count');
+  return isRenamed ? variable.replace('_EXPERIMENTAL', '') : variable;
+}
+
 /**
  * Returns the variables for the parameters that differ from their defaults. A release ignores a variable that it does
  * not know, whereas an unknown flag would keep it from starting.
  */
-export const tuningEnvironment = (options: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
+export const tuningEnvironment = ({ options, programDir }: Placement): Readonly<Record<string, string>> =>
   Object.fromEntries(
     parameters.flatMap(({ name, variable, default: initial }) => {
       const value = options[name] ?? String(initial);
-      return Number(value) === initial ? [] : [[variable, value]];
+      return Number(value) === initial ? [] : [[variableIn(programDir, variable), value]];
     }),
   );

@@ -11,6 +11,7 @@ import {
 } from '../../../harness/systems/container-system.ts';
 import { programIn } from '../../../harness/systems/program-dir.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
+import { lacksSetting } from '../known-settings.ts';
 import { onPath } from '../on-path.ts';
 
 /** Debian has a folder for each major version. */
@@ -35,6 +36,13 @@ export const serverSettings = {
   // Use files in the volume, because shared memory would survive a kill.
   dynamic_shared_memory_type: 'mmap',
 } as const;
+
+/** Returns `serverSettings` without `jit` if the selected release is older than 11. */
+export function serverSettingsFor(programDir: string | undefined): Readonly<Record<string, string | number>> {
+  const { jit: _, ...withoutJit } = serverSettings;
+  const server = programDir === undefined ? undefined : findServer(programDir);
+  return lacksSetting(server, 'jit_above_cost', 'max_connections') ? withoutJit : serverSettings;
+}
 
 export const tlsSettings = (tls: TlsFiles | undefined) =>
   tls && { ssl: 'on', ssl_cert_file: tls.certFile, ssl_key_file: tls.keyFile, ssl_ca_file: tls.caFile };

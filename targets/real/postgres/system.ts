@@ -11,7 +11,7 @@ import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { connect, isolationOption, isRolledBack, postgresPort } from './connection.ts';
 import { guaranteesAt } from './guarantees.ts';
-import { addToPath, asPostgres, hbaLine, machineImage, serverSettings, tlsSettings } from './installation.ts';
+import { addToPath, asPostgres, hbaLine, machineImage, serverSettingsFor, tlsSettings } from './installation.ts';
 
 const volume = '/data';
 
@@ -73,7 +73,7 @@ export const postgres = defineServer({
 
 function plan({ options, tls, programDir }: Placement): ContainerPlan {
   const settings = {
-    ...serverSettings,
+    ...serverSettingsFor(programDir),
     ...tlsSettings(tls),
     listen_addresses: '*',
     synchronous_commit: options.synchronous_commit,
@@ -91,7 +91,7 @@ function plan({ options, tls, programDir }: Placement): ContainerPlan {
 exec postgres -D ${volume}/postgres ${flags.join(' ')} "$@"`;
   return {
     ...asPostgres,
-    // The jit setting exists since version 11.
+    // Older versions lack the jit setting, which is left out only with --program-dir.
     image: { ...machineImage('11', programDir), official: 'postgres:15' },
     initialize: ['sh', '-c', initialize],
     entrypoint: ['sh', '-c', script],
