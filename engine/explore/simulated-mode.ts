@@ -9,6 +9,7 @@ import { builtInTargets } from '../registry.ts';
 import type { PreparedTest } from '../spec/prepare-test.ts';
 import type { SearchMode } from './search-mode.ts';
 import { experimentControlsOf, shrinkFinding, startWorkers, storeFinding } from './shrink-finding.ts';
+import { describeSkippedFaults, type SpaceFor } from './skipped-faults.ts';
 
 /** The grace period for runs after the search ends. It is capped at half the search's duration. */
 const graceMsMax = 10_000;
@@ -19,8 +20,9 @@ export async function simulatedMode(
   hasCheckpoints: boolean,
 ): Promise<SearchMode> {
   const { spec, registry, isLocal, options, test } = prepared;
+  const spaceFor = await simulatedSpacesOf(prepared);
   const space = {
-    ...(await simulatedSpaceOf(prepared)),
+    ...spaceFor(spec),
     // Workers on other machines cannot reach them.
     hasCheckpoints: hasCheckpoints && options.queue === undefined,
     coveredPackages: options.cover,
@@ -33,10 +35,9 @@ export async function simulatedMode(
   const isTimeLimited = options.rounds === undefined;
   const shrinkForMs =
     options.shrinkForMs ?? (!isTimeLimited ? Number.POSITIVE_INFINITY : simulatesPrograms ? 120_000 : 30_000);
-  const skipsAnyOrder = test.system.kind === 'state-machine' && !space.anyOrder && !space.fixed.has('nemesis');
   return {
     spaceWithout: (names) => withoutWorkloads(space, names),
-    notice: skipsAnyOrder ? `skipping any-order, which ${spec.target} does not claim to tolerate` : undefined,
+    notice: describeSkippedFaults(test.system, space, spaceFor),
     policy: {
       forMs: options.forMs,
       // One run of a program can take many seconds, and its own watchdog ends an endless loop.
@@ -58,20 +59,22 @@ export async function simulatedMode(
   };
 }
 
-async function simulatedSpaceOf({ spec, registry, given, test }: PreparedTest<'explore'>): Promise<SearchSpace> {
+/** Returns the search space as a function of its base. */
+async function simulatedSpacesOf({ spec, registry, given, test }: PreparedTest<'explore'>): Promise<SpaceFor> {
   const sim = await registry.runtimes.get('sim')?.();
   // A program implements one workload, and its nodes may have been named.
   const fixedByProgram =
     spec.program === undefined ? [] : ['workload', ...(spec.nodeNames === undefined ? [] : ['nodes'])];
   // A scenario makes its own load, and its time limit is the duration of its faults.
   const fixedByScenario = spec.isScenario ? ['timeLimitMs', 'concurrency', 'rate', 'opTimeoutMs'] : [];
-  return spaceOf(
-    spec,
-    new Set([...Object.keys(given), ...fixedByProgram, ...fixedByScenario]),
-    test.system,
-    registry,
-    ({ faults }) => faults.some((fault) => sim?.refuses(fault, test.system) !== undefined),
-  );
+  return (base) =>
+    spaceOf(
+      base,
+      new Set([...Object.keys(given), ...fixedByProgram, ...fixedByScenario]),
+      test.system,
+      registry,
+      ({ faults }) => faults.some((fault) => sim?.refuses(fault, test.system) !== undefined),
+    );
 }
 
 /** A third-party server need not survive a crash of its first start. Nodes with databases or in Node.js are applications. */
