@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { createRegistry } from '../../engine/registry.ts';
 import { defaultSpec } from '../../harness/spec/spec.ts';
 import { randomStream } from '../../harness/support/random.ts';
+import { describeSituations } from '../../reports/terminal/situations-text.ts';
 import { spaceOf } from '../search/settings.ts';
 import { entriesOf } from '../search/site-schedules.ts';
 import { surveysOfSeries } from './series.ts';
@@ -185,7 +186,15 @@ describe('the crashes', () => {
   });
 
   test('do not continue a run that has failed', () => {
-    expect(search(() => ['rename /a to /b'], { findings: () => [{}] }).crashes).toEqual([]);
+    const { crashes, coverage } = search(() => ['rename /a to /b'], { findings: () => [{}] });
+    expect(crashes).toEqual([]);
+    expect(describeSituations(coverage)).toMatch(/recovery of all nodes +reached; found a violation\n/);
+  });
+
+  test('are not reported as impossible in a situation that gets none', () => {
+    const summary = describeSituations(search(() => [], { nemeses: ['kill', 'failed-fsync'] }).coverage);
+    expect(summary).toMatch(/restart after a disk error +reached\n/);
+    expect(summary).toMatch(/recovery of all nodes +reached, with no file operation to crash at\n/);
   });
 
   test('are not aimed at an operation that comes before the previous fault is complete', () => {

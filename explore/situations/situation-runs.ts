@@ -29,10 +29,17 @@ export interface SituationCoverage {
   readonly sites: number;
   /** The number of those at which a node was crashed. */
   readonly crashedSites: number;
+  /** Set if a run in it had a violation. The file operations of such a run are not counted, and get no crashes. */
+  readonly hasViolation?: true;
+  /** Set if it is a test by itself, so that the search has aimed no crashes in it. */
+  readonly isWithoutCrashes?: true;
 }
 
 interface Tally {
   isReached: boolean;
+  hasViolation: boolean;
+  /** Whether a recorded run was meant to reveal file operations. */
+  isSurveyed: boolean;
   /** Those of each run are in the order of their visits. */
   readonly sites: Set<string>;
   readonly crashedSites: Set<string>;
@@ -152,11 +159,13 @@ export class SituationRuns {
 
   /** The situations in the order in which they were planned. */
   get coverage(): readonly SituationCoverage[] {
-    return [...this.#tallies].map(([situation, { isReached, sites, crashedSites }]) => ({
+    return [...this.#tallies].map(([situation, { isReached, hasViolation, isSurveyed, sites, crashedSites }]) => ({
       situation,
       isReached,
       sites: sites.size,
       crashedSites: crashedSites.size,
+      ...(hasViolation && { hasViolation }),
+      ...(isReached && !isSurveyed && { isWithoutCrashes: true }),
     }));
   }
 
@@ -199,6 +208,8 @@ export class SituationRuns {
     const { survey, baseRank, crash } = run;
     const { sites = [], findings } = report;
     const tally = this.#tallyOf(survey);
+    tally.hasViolation ||= findings.length > 0;
+    tally.isSurveyed ||= !survey.situation.isWithoutCrashes;
     const hasCrashed = sites.some(({ name, faults }) => name === crash?.site && faults.length > 0);
     if (crash === undefined) tally.isReached ||= hasReached(spec, report);
     else if (hasCrashed) {
@@ -235,6 +246,8 @@ export class SituationRuns {
   #tallyOf({ situation }: Survey): Tally {
     return getOrInsert(this.#tallies, situation.name, () => ({
       isReached: false,
+      hasViolation: false,
+      isSurveyed: false,
       sites: new Set(),
       crashedSites: new Set(),
     }));

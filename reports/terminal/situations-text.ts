@@ -7,14 +7,17 @@ interface SituationRow {
   readonly isReached: boolean;
   readonly sites: number;
   readonly crashedSites: number;
+  readonly hasViolation?: boolean;
+  readonly isWithoutCrashes?: boolean;
 }
 
-function outcomeOf({ isReached, sites, crashedSites }: SituationRow): string {
+function coverageOf({ isReached, sites, crashedSites, hasViolation, isWithoutCrashes }: SituationRow): string {
   if (!isReached) return 'never reached';
-  return sites === 0
-    ? 'reached, with no file operation to crash at'
-    : `crashed at ${crashedSites} of ${plural(sites, 'file operation')}`;
+  if (sites > 0) return `crashed at ${crashedSites} of ${plural(sites, 'file operation')}`;
+  return hasViolation || isWithoutCrashes ? 'reached' : 'reached, with no file operation to crash at';
 }
+
+const outcomeOf = (row: SituationRow): string => `${coverageOf(row)}${row.hasViolation ? '; found a violation' : ''}`;
 
 /** Returns lines with a final newline, or nothing if the search had no situations. */
 export function describeSituations(rows: readonly SituationRow[] = []): string {
