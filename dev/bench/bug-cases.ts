@@ -5,13 +5,14 @@ import { targets } from '../../targets/reference/index.ts';
 import { entries } from '../track-record/entries.ts';
 import { type LibraryBug, librariesFolder, libraryBugs, releaseOf } from '../track-record/libraries.ts';
 import { folderNameOf, install, type Release } from '../track-record/releases.ts';
-import type { SearchRequest } from './bug-search.ts';
+import type { SearchRequest, Symptom } from './bug-search.ts';
 import { root } from './measured.ts';
 import { applyPatch, buildPatched, readPatches } from './patches.ts';
 
 /** A system to search, with or without a bug. */
 export interface Version {
   readonly name: string;
+  readonly symptom?: Symptom | undefined;
   /** Installs the system, using the empty folder in which the search will run. `build` is a patched copy of ftest. */
   prepare(folder: string): { readonly options: SearchRequest['options']; readonly build?: string };
 }
@@ -24,8 +25,21 @@ export interface BugCase {
   readonly fixed: Version | undefined;
 }
 
-/** Entries of the track record. A search ends at its first finding, so each affected release appears only once. */
-const servers = ['postgres-serializable', 'etcd-14370', 'nats-6888', 'zookeeper-4925', 'zookeeper-4643'];
+/** Entries of the track record. A search in real time ends at its first finding, so each affected release appears only once. */
+const realTimeServers = ['postgres-serializable', 'etcd-14370', 'nats-6888', 'zookeeper-4925', 'zookeeper-4643'];
+
+/** Entries of the track record. If a release has several bugs, a symptom says which findings count. */
+const simulatedServers: readonly (readonly [name: string, symptom?: Symptom])[] = [
+  ['postgres-serializable'],
+  ['etcd-14370'],
+  ['etcd-14685', { checker: 'convergence' }],
+  ['etcd-15220', { checker: 'watch', kind: 'wrong-progress' }],
+  ['etcd-15271', { checker: 'watch', kind: 'duplicate' }],
+  ['etcd-18089', { checker: 'watch', kind: 'skipped' }],
+  ['nats-6888'],
+  ['zookeeper-4643'],
+  ['zookeeper-4925', { checker: 'set', nodes: 5 }],
+];
 
 /** The bugs on which changes to the search are tuned. The others show whether a change generalizes. */
 export const tuningSubset: readonly string[] = [
@@ -92,18 +106,20 @@ const libraryCases = libraryBugs.map((bug): BugCase => {
   return { group: report ? 'published' : 'unreported', target, name, ...versions };
 });
 
-const serverCases = servers.flatMap((name): readonly BugCase[] => {
+function serverCase(name: string, runtime: string): Omit<BugCase, 'group'> {
   const { affected, fixed } = entries.find((entry) => entry.name === name)!;
   const target = name.split('-')[0]!;
-  const versionsIn = (runtime: string) => ({
-    affected: server(target, affected, runtime),
-    fixed: fixed && server(target, fixed, runtime),
-  });
-  return [
-    { group: 'published', target, name, ...versionsIn('namespace') },
-    { group: 'simulated', target, name: `${name}-sim`, ...versionsIn('sim') },
-  ];
-});
+  return { target, name, affected: server(target, affected, runtime), fixed: fixed && server(target, fixed, runtime) };
+}
+
+const serverCases = [
+  ...realTimeServers.map((name): BugCase => ({ ...serverCase(name, 'namespace'), group: 'published' })),
+  ...simulatedServers.map(([name, symptom]): BugCase => {
+    const bug = serverCase(name, 'sim');
+    const affected = { ...bug.affected, name: `${bug.affected.name}, ${name}`, symptom };
+    return { ...bug, group: 'simulated', name: `${name}-sim`, affected };
+  }),
+];
 
 /** An example's bug and its fix are both selected by a target option. */
 function example(folder: string, target: string, bug: string, fix = 'bug=none'): BugCase {

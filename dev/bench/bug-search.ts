@@ -2,12 +2,22 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Violation } from '../../explore/search/violation.ts';
 import type * as Library from '../../index.ts';
 import { treeCpuSeconds } from './cpu-time.ts';
+
+/** The properties of a violation and its run that set one bug of a release apart from the others. */
+export interface Symptom {
+  readonly checker: string;
+  readonly kind?: string;
+  readonly nodes?: number;
+}
 
 export interface SearchRequest {
   /** With `keepGoing`, findings with a half-open connection do not count. */
   readonly options: { readonly target: string; readonly config?: string; readonly [option: string]: string | boolean };
+  /** If present, the search continues until a finding has it. */
+  readonly symptom?: Symptom;
   readonly seed: number;
   readonly cpuSMax: number;
   /** The time limit for shrinking. At 0, the search ends at its first finding. */
@@ -27,16 +37,25 @@ export interface SearchResult {
 // The library's own bundle starts workers and loads config files, as it does for users.
 const { explore, replay }: typeof Library = await import(new URL('../../index.js', import.meta.url).href);
 
-async function search({ options, seed, cpuSMax, shrinkS }: SearchRequest, store: string): Promise<SearchResult> {
+const hasSymptom = ({ checker, kind, nodes }: Symptom, violation: Violation, nodeCount: number): boolean =>
+  violation.checker === checker && violation.kind === (kind ?? violation.kind) && nodeCount === (nodes ?? nodeCount);
+
+async function search(
+  { options, symptom, seed, cpuSMax, shrinkS }: SearchRequest,
+  store: string,
+): Promise<SearchResult> {
   const stop = new AbortController();
+  const keepGoing = options.keepGoing === true || symptom !== undefined;
+  const reasonsWithSymptom = new Set<string>();
   const counts = ({ violation }: Pick<Library.ExploreFinding, 'violation'>): boolean =>
-    !(options.keepGoing && violation.hasHalfOpenConnection);
+    symptom ? reasonsWithSymptom.has(violation.reason) : !(keepGoing && violation.hasHalfOpenConnection);
   let foundCpuS: number | undefined;
   process.once('SIGINT', () => stop.abort());
   setInterval(() => foundCpuS === undefined && treeCpuSeconds() > cpuSMax && stop.abort(), 1000).unref();
   const { runs, findings, progress, interrupted, reason } = await explore({
     ...options,
     ...(shrinkS > 0 && { shrinkForMs: shrinkS * 1000 }),
+    keepGoing,
     seed,
     store,
     workers: 1,
@@ -45,9 +64,12 @@ async function search({ options, seed, cpuSMax, shrinkS }: SearchRequest, store:
     quiet: true,
     signal: stop.signal,
     onProgress(event) {
-      if (event.type !== 'found' || !counts(event.finding)) return;
+      if (event.type !== 'found') return;
+      const { violation, spec } = event.finding;
+      if (symptom && hasSymptom(symptom, violation, spec.nodes)) reasonsWithSymptom.add(violation.reason);
+      if (!counts(event.finding)) return;
       foundCpuS ??= treeCpuSeconds();
-      if (shrinkS === 0 || options.keepGoing) stop.abort();
+      if (shrinkS === 0 || keepGoing) stop.abort();
     },
   });
   const totals = { cpuS: foundCpuS ?? treeCpuSeconds(), runs };

@@ -19,6 +19,8 @@ import { root } from './measured.ts';
 const partOf = ({ name }: BugCase): string => (tuningSubset.includes(name) ? 'subset' : 'rest');
 const namesOf = (each: BugCase): readonly string[] => [each.name, each.target, each.group, partOf(each)];
 
+const defaultLimits: Partial<Record<BugCase['group'], string>> = { named: '60', patched: '60', simulated: '1200' };
+
 function readArguments() {
   const text = { type: 'string' } as const;
   const options = { seeds: text, limit: text, shrink: text, only: text };
@@ -32,7 +34,7 @@ function readArguments() {
   const requestsFor = ({ group }: BugCase) =>
     seeds.split(',').map((seed) => ({
       seed: integer('a seed', 0, 2 ** 32 - 1).parse(seed, '--seeds'),
-      cpuSMax: seconds.parse(limit ?? (group === 'named' || group === 'patched' ? '60' : '300'), '--limit'),
+      cpuSMax: seconds.parse(limit ?? defaultLimits[group] ?? '300', '--limit'),
       shrinkS: seconds.parse(shrink, '--shrink'),
     }));
   const cases = bugCases.filter((each) => names.length === 0 || namesOf(each).some((name) => names.includes(name)));
@@ -49,7 +51,10 @@ async function search(version: Version, requests: readonly Omit<SearchRequest, '
     const { options, build = root } = version.prepare(cwd);
     const results: SearchResult[] = [];
     for (const request of requests) {
-      const args = [join(build, 'dist/dev/bench/bug-search.js'), JSON.stringify({ ...request, options })];
+      const args = [
+        join(build, 'dist/dev/bench/bug-search.js'),
+        JSON.stringify({ ...request, options, symptom: version.symptom }),
+      ];
       const result: SearchResult = JSON.parse((await execa(process.execPath, args, { cwd })).stdout);
       interrupt.signal.throwIfAborted();
       const { cpuS, runs, finding = 'no violation', problem } = result;
