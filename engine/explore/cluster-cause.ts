@@ -1,14 +1,17 @@
 /** Connects the experiments that explain a cluster's finding to the simulator. */
 
+import { isDeepStrictEqual } from 'node:util';
+import { compareLogs } from '../../explore/causes/compare-logs.ts';
 import { findCrashWindow } from '../../explore/causes/crash-window-search.ts';
 import type { Repeat, RepeatedRun, SteppedRun } from '../../explore/causes/experiments.ts';
-import { compareLogs } from '../../explore/causes/passing-neighbours.ts';
+import { findNeighbours, type Neighbours } from '../../explore/causes/neighbours.ts';
 import { recentWorkOf } from '../../explore/causes/recent-work.ts';
 import { type AcknowledgedOp, findUnsyncedWrites } from '../../explore/causes/unsynced-writes-search.ts';
 import { logEventOf } from '../../explore/causes/unusual-logs.ts';
 import { entriesOf } from '../../explore/search/site-schedules.ts';
 import { isSameViolation, type Violation, violationOf } from '../../explore/search/violation.ts';
 import { isConfirmed } from '../../harness/causes/crash-window.ts';
+import type { LogComparison } from '../../harness/causes/log-comparison.ts';
 import type { NodeEvent } from '../../harness/causes/node-event.ts';
 import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 import type { Results } from '../../harness/results/results.ts';
@@ -16,12 +19,14 @@ import { unrecorded } from '../../harness/run/memory-journal.ts';
 import { faultOpsOf } from '../../harness/spec/fault.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { type TuningParameter, tuningParametersOf } from '../../node-contract/system.ts';
 import { hasOnlyNativeNodes } from '../../reports/explain/cluster-cause-text.ts';
 import { describeSpan, spansOf } from '../../reports/explain/spans.ts';
 import { performUnwatched, type TestedRun } from '../runs/perform.ts';
 import { ExperimentProgress } from './experiment-progress.ts';
 
-const lastLogsMax = 10;
+/** The number of lines of the violation's node. Each event that the comparison of logs has found displaces some. */
+const lastLogs = { max: 14, min: 4, displacedPerEvent: 2 };
 const opLengthMax = 60;
 
 const steppedRunOf = ({ history }: TestedRun, steps: readonly ProgramStep[]): SteppedRun => ({
@@ -52,12 +57,25 @@ const acknowledgedOpsOf = ({ results, history }: TestedRun): readonly Acknowledg
 function logsBefore(
   { results: { headline }, history }: TestedRun,
   { steps, faults: [firstFault] }: SteppedRun,
+  { passing }: Neighbours,
+  comparison: LogComparison | undefined,
 ): readonly NodeEvent[] {
   const lastOp = spansOf(history, headline?.ops ?? []).at(-1);
   const [node = lastOp?.node, ...others] = headline?.nodes ?? [];
   const toNs = headline?.window?.toNs;
   if (node === undefined || others.length > 0 || toNs === undefined || firstFault === undefined) return [];
-  return recentWorkOf(steps, { node, fromNs: firstFault.at, toNs }, lastLogsMax).map(logEventOf);
+  const shown = [comparison?.lines, comparison?.fileOperations, comparison?.precedingLines].flatMap(
+    (each) => each ?? [],
+  );
+  const countMax = Math.max(lastLogs.min, lastLogs.max - lastLogs.displacedPerEvent * shown.length);
+  return recentWorkOf(steps, { node, fromNs: firstFault.at, toNs }, countMax, passing)
+    .map(logEventOf)
+    .filter((line) => !shown.some((each) => isDeepStrictEqual(each, line)));
+}
+
+function tuningOf({ target }: TestSpec, { targets }: Registry): readonly TuningParameter[] {
+  const system = targets.get(target);
+  return system === undefined ? [] : tuningParametersOf(system);
 }
 
 /** Adds the results of experiments, and the log lines that matter, to a failed run. Aborting ends the experiments. */
@@ -101,13 +119,21 @@ export async function withClusterCause(
     isNative && (await findUnsyncedWrites(spec, failing, acknowledgedOpsOf(outcome), repeatWithKills));
   const crashWindow = window && unsyncedWrites && !isConfirmed(window) ? undefined : window;
   const repeatSimilar: Repeat = (changed) => repeat(changed, 'comparing the logs of similar runs');
-  const logComparison =
-    (crashWindow || (isNative && !unsyncedWrites)) && (await compareLogs(spec, failing, withMovedCrash, repeatSimilar));
+  const comparesLogs = crashWindow !== undefined || (isNative && !unsyncedWrites);
+  // The runs with a moved crash are closer than any other.
+  const neighbours: Neighbours =
+    comparesLogs && withMovedCrash.length === 0 && failing.faults.length > 0
+      ? await findNeighbours(spec, tuningOf(spec, registry), repeatSimilar)
+      : { passing: withMovedCrash, failing: [] };
+  const { variations } = neighbours;
+  const logComparison = comparesLogs ? compareLogs(failing, neighbours) : undefined;
   if (signal?.aborted) notify('the experiments were interrupted, so the explanation may be incomplete');
-  const logsBeforeViolation = isNative && !crashWindow && !unsyncedWrites ? logsBefore(outcome, failing) : [];
+  const logsBeforeViolation =
+    isNative && !crashWindow && !unsyncedWrites ? logsBefore(outcome, failing, neighbours, logComparison) : [];
   const explanation = {
     ...(crashWindow && { crashWindow }),
     ...(unsyncedWrites && { unsyncedWrites }),
+    ...(variations && { variations }),
     ...(logComparison && { logComparison }),
     ...(logsBeforeViolation.length > 0 && { logsBeforeViolation }),
   };

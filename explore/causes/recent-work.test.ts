@@ -20,3 +20,10 @@ test.each([
 ])('up to %i lines show what was new for a node before the violation', (count, texts) => {
   expect(recentWorkOf(steps, { node: 'n1', fromNs: 1, toNs: 7 }, count).map(({ text }) => text)).toEqual(texts);
 });
+
+test('a line that passing runs lack is preferred', () => {
+  const passing = { steps: steps.filter(({ text }) => !text.startsWith('closing')) };
+  expect(recentWorkOf(steps, { node: 'n1', fromNs: 1, toNs: 7 }, 1, [passing, passing])).toMatchObject([
+    { text: 'closing the old store' },
+  ]);
+});

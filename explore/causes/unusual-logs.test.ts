@@ -40,3 +40,8 @@ test('routine lines are not among the rare ones', () => {
   const polls = Array.from({ length: 20 }, (_, port) => `status request from port ${port}`);
   expect(textsOf(rareLogsOf(logs('installing a snapshot', ...polls)))).toEqual(['installing a snapshot']);
 });
+
+test('the lines of a banner are left out', () => {
+  const failing = logs('[7] [INF]  _ ___ |_____/', '[7] [INF] готов');
+  expect(textsOf(unusualLogsOf(failing, [], 6))).toEqual(['[7] [INF] готов']);
+});

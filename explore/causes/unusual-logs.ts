@@ -39,8 +39,11 @@ export const logEventOf = (step: ProgramStep): NodeEvent => ({
 
 export const kindOf = ({ text }: ProgramStep): string => logKindOf(text);
 
+/** Returns the log lines that say something, which those of a stack trace or a banner do not. */
 export const logsIn = (steps: readonly ProgramStep[]): readonly ProgramStep[] =>
-  steps.filter(({ kind, text }) => kind === 'log' && !isStackFrame(text));
+  steps.filter(({ kind, text }) => kind === 'log' && !isStackFrame(text) && /\p{L}/u.test(messageOf(text)));
+
+export const logKindsIn = (steps: readonly ProgramStep[]): Set<string> => new Set(logsIn(steps).map(kindOf));
 
 /** Returns the log lines of a node without those that it writes routinely, such as one for each status request. */
 export function rareLogsOf(steps: readonly ProgramStep[]): readonly ProgramStep[] {
@@ -60,7 +63,7 @@ export function unusualLogsOf(
   passing: readonly ProgramStep[],
   countMax: number,
 ): readonly ProgramStep[] {
-  const known = new Set(logsIn(passing).map(kindOf));
+  const known = logKindsIn(passing);
   const unusual = logsIn(failing).filter((step) => !known.has(kindOf(step)) && known.add(kindOf(step)));
   const isWarning = ({ text }: ProgramStep): number => Number(warning.test(text));
   const chosen = new Set(

@@ -411,3 +411,10 @@ export function crossover(random: Random, parent: TestSpec, other: TestSpec): Te
   const kept = fieldGroups.filter(() => random.chance(2, 3)).flat();
   return withoutUnusedOptions({ ...other, ...Object.fromEntries(kept.map((field) => [field, parent[field]])) });
 }
+
+/** Resets some target options to their defaults. Returns the same spec if it has none of them. */
+export function withoutTargetOptions(spec: TestSpec, names: readonly string[]): TestSpec {
+  const all = targetOptionsOf(spec);
+  const kept = all.filter((pair) => !names.some((name) => pair.startsWith(`${name}=`)));
+  return kept.length === all.length ? spec : withOptions(spec, { targetOption: kept.join(',') || undefined });
+}

@@ -22,7 +22,7 @@ import {
   type TestSpec,
 } from '../../harness/spec/spec.ts';
 import type { Finding } from '../search/job.ts';
-import { targetOptionsOf, withoutUnusedOptions } from '../search/settings.ts';
+import { withoutTargetOptions, withoutUnusedOptions } from '../search/settings.ts';
 import { bursts } from './bursts.ts';
 import type { RecordedSchedule } from './recorded-schedule.ts';
 import { shorterSchedules } from './shorter-schedule.ts';
@@ -420,18 +420,14 @@ const withoutOptions = (
     .filter((name) => !bootFields.map(flagOf).includes(name) && !simulatorOptions.includes(name))
     .filter((name) => !(spec.isScenario && scenarioOptions.includes(name)))
     .flatMap((name) => {
+      // The other target options select the system, and another system may have another bug with the same symptom.
       if (name === flagOf('targetOption'))
-        return [tuningParameters, exploredOptions].flatMap((names) => withoutTargetOptions(spec, names));
+        return [tuningParameters, exploredOptions]
+          .map((names) => withoutTargetOptions(spec, names))
+          .filter((each) => each !== spec);
       const { [name]: _, ...options } = spec.options;
       return { ...spec, options };
     });
-
-/** Keeps the other target options. They select the system, and another system may have another bug with the same symptom. */
-function withoutTargetOptions(spec: TestSpec, names: readonly string[]): readonly TestSpec[] {
-  const all = targetOptionsOf(spec);
-  const kept = all.filter((pair) => !names.some((name) => pair.startsWith(`${name}=`)));
-  return kept.length === all.length ? [] : [withOptions(spec, { targetOption: kept.join(',') || undefined })];
-}
 
 /** Returns any-order candidates with fewer nodes, clients, ops, or steps. */
 function smallerShortRuns(spec: TestSpec, shrinker: Shrinker): readonly TestSpec[] {

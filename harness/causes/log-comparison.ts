@@ -8,4 +8,6 @@ export interface LogComparison {
   readonly lines: readonly NodeEvent[];
   /** Up to three renames, removals, and truncations that those runs lack. Absent if there is none. */
   readonly fileOperations?: readonly NodeEvent[];
+  /** The last line of the same node within 100 ms before each of those, unless it is in `lines`. Absent if there is none. */
+  readonly precedingLines?: readonly NodeEvent[];
 }

@@ -13,6 +13,7 @@ import type { CrashWindow } from '../causes/crash-window.ts';
 import type { LogComparison } from '../causes/log-comparison.ts';
 import type { NodeEvent } from '../causes/node-event.ts';
 import type { UnsyncedWrites } from '../causes/unsynced-writes.ts';
+import type { Variations } from '../causes/variations.ts';
 import { shellWord } from '../diagnostics/shell-word.ts';
 import { specOptions, withOptions } from '../options/spec-options.ts';
 import type { TrialReport } from '../races/trial.ts';
@@ -134,6 +135,8 @@ export interface Results {
   readonly logComparison?: LogComparison;
   /** The data that a power failure has lost. Present in a shrunk run of servers that passes with a kill in its place. */
   readonly unsyncedWrites?: UnsyncedWrites;
+  /** For a shrunk finding of a cluster, whether it recurs with other seeds, and the small changes with which it passes. */
+  readonly variations?: Variations;
   /** Up to ten lines that the node which showed the violation logged since the first fault. Present in a shrunk run of servers with faults, if no cause was confirmed. */
   readonly logsBeforeViolation?: readonly NodeEvent[];
   /**

@@ -34,3 +34,20 @@ test('a comparison of logs says how many runs it used', () => {
     '  2.000 s n1: truncating the log',
   ]);
 });
+
+test('the changes with which a run passes follow its other seeds', () => {
+  const passingChanges = [
+    { kind: 'fault', fault: 'at 1 s kill n1 n2', replacement: 'at 1 s kill n1' },
+    { kind: 'fault', fault: 'at 2 s isolate n3' },
+    { kind: 'tuning', setting: 'log-size=4' },
+  ];
+  expect(describeClusterCause({ variations: { seeds: 3, failingSeeds: 3, passingChanges } })).toEqual([
+    'The violation recurs with 3 of 3 other seeds, but the run passes:',
+    '  with "at 1 s kill n1" instead of "at 1 s kill n1 n2"',
+    '  without "at 2 s isolate n3"',
+    '  with the default instead of log-size=4',
+  ]);
+  expect(describeClusterCause({ variations: { seeds: 2, failingSeeds: 1, passingChanges: [] } })).toEqual([
+    'The violation recurs with 1 of 2 other seeds.',
+  ]);
+});

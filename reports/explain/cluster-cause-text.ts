@@ -4,6 +4,7 @@ import { type CrashWindow, isConfirmed, type MovedCrash } from '../../harness/ca
 import type { LogComparison } from '../../harness/causes/log-comparison.ts';
 import type { NodeEvent } from '../../harness/causes/node-event.ts';
 import type { UnsyncedWrites } from '../../harness/causes/unsynced-writes.ts';
+import type { RunChange, Variations } from '../../harness/causes/variations.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { displayText, displayTime, plural } from '../../history/display.ts';
 import { violationsOf, worstAnomaly } from './verdict.ts';
@@ -48,21 +49,43 @@ function describeCrashWindow(window: CrashWindow): readonly string[] {
   ];
 }
 
-function describeLogComparison({ passingRuns, lines, fileOperations = [] }: LogComparison): readonly string[] {
+function describeChange(change: RunChange): string {
+  if (change.kind === 'tuning') return `with the default instead of ${change.setting}`;
+  const { fault, replacement } = change;
+  return replacement === undefined ? `without "${fault}"` : `with "${replacement}" instead of "${fault}"`;
+}
+
+function describeVariations({ seeds, failingSeeds, passingChanges }: Variations): readonly string[] {
+  const recurrence = `The violation recurs with ${failingSeeds} of ${plural(seeds, 'other seed')}`;
+  if (passingChanges.length === 0) return [`${recurrence}.`];
+  return section(`${recurrence}, but the run passes:`, passingChanges.map(describeChange));
+}
+
+function describeLogComparison({
+  passingRuns,
+  lines,
+  fileOperations = [],
+  precedingLines = [],
+}: LogComparison): readonly string[] {
   const others = `${plural(passingRuns, 'similar run')} that ${passingRuns === 1 ? 'passes' : 'pass'}`;
   return [
     ...(lines.length === 0 ? [`Every kind of log line also occurs in ${others}.`] : []),
     ...section(`Compared with ${others}, only the failing run logs:`, lines.map(describeEvent)),
     ...section('Only the failing run has file operations such as:', fileOperations.map(describeEvent)),
+    ...section('Directly before those, their nodes logged:', precedingLines.map(describeEvent)),
   ];
 }
 
-type ClusterCause = Pick<Results, 'crashWindow' | 'unsyncedWrites' | 'logComparison' | 'logsBeforeViolation'>;
+type ClusterCause = Pick<
+  Results,
+  'crashWindow' | 'unsyncedWrites' | 'variations' | 'logComparison' | 'logsBeforeViolation'
+>;
 
 /** Returns lines of plain text with the confirmed facts first, or none if no experiment was made. */
 export const describeClusterCause = ({
   crashWindow,
   unsyncedWrites,
+  variations,
   logComparison,
   logsBeforeViolation = [],
 }: ClusterCause): readonly string[] => [
@@ -70,6 +93,7 @@ export const describeClusterCause = ({
   ...(crashWindow === undefined
     ? []
     : describeCrashWindow({ ...crashWindow, ...(unsyncedWrites && { lastLogs: [] }) })),
+  ...(variations === undefined ? [] : describeVariations(variations)),
   ...(logComparison === undefined ? [] : describeLogComparison(logComparison)),
   ...section(
     `No cause was confirmed. ${logsBeforeViolation[0]?.node} showed the violation, and had logged:`,
