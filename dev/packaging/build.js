@@ -3,7 +3,7 @@
  *
  * Programs and the library are bundled, because Node takes longer to load 300 small files than `ftest check` takes to
  * check a short history. Dynamic imports stay lazy. `--programs` builds only the bundles, without types, page scripts,
- * and templates.
+ * templates, and the supervisor's executable.
  */
 
 import { createHash } from 'node:crypto';
@@ -16,7 +16,7 @@ import { buildHashOf } from './build-hash.js';
 import { declareTypes } from './declarations.js';
 import { billOfMaterials, licencesOf } from './licences.js';
 import { withoutRepeatedImports } from './repeated-imports.js';
-import { packSupervisor, supervisorSources } from './supervisor.js';
+import { packSupervisor, packSupervisorSource, supervisorSources } from './supervisor.js';
 import { bundleDocker, dockerPackages, requiredBuiltins } from './third-party.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -278,7 +278,8 @@ for (const [path, textOf] of outputs) {
 }
 for (const path of started)
   if (!existsSync(path)) throw new Error(`${path} is started by path, but is missing from the bundles`);
-packSupervisor(root, dist);
+if (isProgramsOnly) packSupervisorSource(root, dist);
+else packSupervisor(root, dist);
 cpSync(join(root, adapters), join(dist, adapters), { recursive: true });
 if (isProgramsOnly) process.exit(0);
 cpSync(join(dist, 'assert.d.ts'), join(dist, 'assert.d.cts'));

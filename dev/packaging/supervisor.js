@@ -24,10 +24,14 @@ export const supervisorSources = (root) =>
     .filter((name) => name.includes('.'))
     .map((name) => `${folder}/${name}`);
 
-/** Adds the supervisor's source, and on Linux the executable for this machine. */
-export function packSupervisor(root, dist) {
+export function packSupervisorSource(root, dist) {
   rmSync(join(dist, folder), { recursive: true, force: true });
   cpSync(join(root, folder), join(dist, folder), { recursive: true });
+}
+
+/** Adds the supervisor's source, and on Linux the executable for this machine. */
+export function packSupervisor(root, dist) {
+  packSupervisorSource(root, dist);
   for (const processor of Object.keys(crossCompilers)) {
     rmSync(executableOf(dist, processor), { force: true });
     if (isNative(processor)) compile(dist, processor);
