@@ -1,9 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { isThorough } from '../dev/testing/cases.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
+
+// Only the built library can start the simulator's workers.
+const built = await import(new URL('../dist/index.js', import.meta.url).href);
 
 const cwd = temporaryFolder();
 
@@ -115,6 +118,25 @@ test('a crash follows a new kind of log line, and its lost writes are a finding 
     { ...common, after: 'unlink items' },
   ]);
   expect(stderr).not.toContain('looking for the cause');
+});
+
+test('an interrupted search says that it stores its finding, and that the explanation is incomplete', async () => {
+  const previousFolder = process.cwd();
+  process.chdir(cwd);
+  onTestFinished(() => process.chdir(previousFolder));
+  const interrupt = new AbortController();
+  const notices = [];
+  const { findings } = await built.explore({
+    ...{ target: 'faulty', runtime: 'sim', workload: 'set', seed: 1, workers: 1, rounds: 2, keepGoing: true },
+    ...{ config: 'ftest.config.mjs', store: 'interrupted', report: false },
+    signal: interrupt.signal,
+    onProgress(event) {
+      if (event.type === 'found') interrupt.abort();
+      if (event.type === 'notice') notices.push(event.message);
+    },
+  });
+  expect(findings).toHaveLength(1);
+  expect(notices.join()).toMatch(/storing finding 1 of.*experiments were interrupted/);
 });
 
 test('a lost write is traced to the missing sync', async () => {

@@ -122,7 +122,11 @@ async function shrinkFindings(
   const { keepGoing } = options;
   const findings: ExploreFinding[] = [];
   const reported: Finding[] = [];
-  for (const found of keepGoing ? exploration.findingsByCause : firstFindings(exploration.findings)) {
+  const candidates = keepGoing ? exploration.findingsByCause : firstFindings(exploration.findings);
+  for (const [index, found] of candidates.entries()) {
+    // Storing a finding repeats its run, which can take a minute even without shrinking.
+    if (keepGoing && session.signal.aborted && !options.quiet)
+      session.emit({ type: 'notice', message: `storing finding ${index + 1} of up to ${candidates.length}` });
     const shrunk = await mode.shrink(found, reported);
     if (shrunk === undefined) continue;
     const { small, stored } = shrunk;
