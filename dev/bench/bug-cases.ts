@@ -31,7 +31,7 @@ const realTimeServers = ['postgres-serializable', 'etcd-14370', 'nats-6888', 'zo
 /** Entries of the track record. If a release has several bugs, a symptom says which findings count. */
 const simulatedServers: readonly (readonly [name: string, symptom?: Symptom])[] = [
   ['postgres-serializable'],
-  ['etcd-14370'],
+  ['etcd-14370', { checker: 'set', nodes: 1 }],
   ['etcd-14685', { checker: 'convergence' }],
   ['etcd-15220', { checker: 'watch', kind: 'wrong-progress' }],
   ['etcd-15271', { checker: 'watch', kind: 'duplicate' }],

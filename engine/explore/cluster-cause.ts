@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { compareLogs } from '../../explore/causes/compare-logs.ts';
 import { findCrashWindow } from '../../explore/causes/crash-window-search.ts';
-import type { Repeat, RepeatedRun, SteppedRun } from '../../explore/causes/experiments.ts';
+import { hasSameCrashes, type Repeat, type RepeatedRun, type SteppedRun } from '../../explore/causes/experiments.ts';
 import { findNeighbours, type Neighbours } from '../../explore/causes/neighbours.ts';
 import { recentWorkOf } from '../../explore/causes/recent-work.ts';
 import { type AcknowledgedOp, findUnsyncedWrites } from '../../explore/causes/unsynced-writes-search.ts';
@@ -25,8 +25,8 @@ import { describeSpan, spansOf } from '../../reports/explain/spans.ts';
 import { performUnwatched, type TestedRun } from '../runs/perform.ts';
 import { ExperimentProgress } from './experiment-progress.ts';
 
-/** The number of lines of the violation's node. Each event that the comparison of logs has found displaces some. */
-const lastLogs = { max: 14, min: 4, displacedPerEvent: 2 };
+/** The number of lines of the violation's node. Each result of the experiments displaces one. */
+const lastLogs = { max: 14, min: 4 };
 const opLengthMax = 60;
 
 const steppedRunOf = ({ history }: TestedRun, steps: readonly ProgramStep[]): SteppedRun => ({
@@ -43,9 +43,6 @@ function passes({ valid, checkers, skippedChecks = [] }: Results, { checker }: V
   return valid !== false && checkers[checker]?.valid === true && checkers.run === undefined && !skipsMore;
 }
 
-const crashesIn = ({ faults }: SteppedRun): number =>
-  faults.filter(({ fault: { f } }) => f === 'kill' || f === 'lose-unfsynced').length;
-
 const acknowledgedOpsOf = ({ results, history }: TestedRun): readonly AcknowledgedOp[] =>
   spansOf(history, results.headline?.ops ?? []).flatMap((span) => {
     const { f, type, node, startNs, endNs } = span;
@@ -57,7 +54,7 @@ const acknowledgedOpsOf = ({ results, history }: TestedRun): readonly Acknowledg
 function logsBefore(
   { results: { headline }, history }: TestedRun,
   { steps, faults: [firstFault] }: SteppedRun,
-  { passing }: Neighbours,
+  { passing, variations }: Neighbours,
   comparison: LogComparison | undefined,
 ): readonly NodeEvent[] {
   const lastOp = spansOf(history, headline?.ops ?? []).at(-1);
@@ -67,7 +64,8 @@ function logsBefore(
   const shown = [comparison?.lines, comparison?.fileOperations, comparison?.precedingLines].flatMap(
     (each) => each ?? [],
   );
-  const countMax = Math.max(lastLogs.min, lastLogs.max - lastLogs.displacedPerEvent * shown.length);
+  const resultCount = shown.length + (variations?.passingChanges.length ?? 0);
+  const countMax = Math.max(lastLogs.min, lastLogs.max - resultCount);
   return recentWorkOf(steps, { node, fromNs: firstFault.at, toNs }, countMax, passing)
     .map(logEventOf)
     .filter((line) => !shown.some((each) => isDeepStrictEqual(each, line)));
@@ -112,8 +110,7 @@ export async function withClusterCause(
   const failing = steppedRunOf(outcome, recorded);
   const isNative = hasOnlyNativeNodes(results);
   const window = await findCrashWindow(spec, failing, (changed) => repeat(changed, 'moving the crash'));
-  // A run whose moved crash has not fired lacks all the lines of a restart.
-  const withMovedCrash = passing.filter((run) => crashesIn(run) === crashesIn(failing));
+  const withMovedCrash = passing.filter((run) => hasSameCrashes(run, failing));
   const repeatWithKills: Repeat = (changed) => repeat(changed, 'replacing power failures with kills');
   const unsyncedWrites =
     isNative && (await findUnsyncedWrites(spec, failing, acknowledgedOpsOf(outcome), repeatWithKills));
@@ -123,7 +120,7 @@ export async function withClusterCause(
   // The runs with a moved crash are closer than any other.
   const neighbours: Neighbours =
     comparesLogs && withMovedCrash.length === 0 && failing.faults.length > 0
-      ? await findNeighbours(spec, tuningOf(spec, registry), repeatSimilar)
+      ? await findNeighbours(spec, failing, tuningOf(spec, registry), repeatSimilar)
       : { passing: withMovedCrash, failing: [] };
   const { variations } = neighbours;
   const logComparison = comparesLogs ? compareLogs(failing, neighbours) : undefined;

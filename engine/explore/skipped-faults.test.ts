@@ -8,8 +8,8 @@ import { describeSkippedFaults } from './skipped-faults.ts';
 
 const registry = createRegistry();
 
-function noticeOf(name, options = {}, fixed = []) {
-  const system = withKind(realSystems.get(name));
+function noticeOf(name, options = {}, fixed = [], changes = {}) {
+  const system = withKind({ ...realSystems.get(name), ...changes });
   const spaceFor = (base) => spaceOf(base, new Set(fixed), system, registry, () => false);
   const spec = { ...defaultSpec(name, system.defaultWorkload, 1, 3), runtime: 'sim', options };
   return describeSkippedFaults(system, spaceFor(spec), spaceFor);
@@ -30,4 +30,12 @@ test("the user's own choice gets no notice", () => {
 
 test.each(['etcd', 'zookeeper', 'kafka', 'galera'])('no option that weakens %s is suggested', (name) => {
   expect(noticeOf(name)).toBeUndefined();
+});
+
+test('an option for which the target throws is not suggested', () => {
+  const guaranteesWith = (options) => {
+    if (options.sync_interval === 'always') throw new Error('needs another release');
+    return realSystems.get('nats').guaranteesWith(options);
+  };
+  expect(noticeOf('nats', {}, [], { guaranteesWith })).toBeUndefined();
 });

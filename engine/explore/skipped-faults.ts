@@ -3,7 +3,8 @@
 import { type SearchSpace, targetOptionsOf } from '../../explore/search/settings.ts';
 import { withMostFaults } from '../../explore/search/tolerant-workloads.ts';
 import { withOptions } from '../../harness/options/spec-options.ts';
-import { type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 
 export type SpaceFor = (base: TestSpec) => SearchSpace;
@@ -25,7 +26,8 @@ function strongestOptionOf(system: TestedSystem, space: SearchSpace, spaceFor: S
     .filter(({ name }) => !given.some((each) => each.split('=')[0]?.trim() === name))
     .flatMap(({ name, values }) => values.slice(1).map((value) => `${name}=${value}`));
   const candidates = settings.flatMap((setting) => {
-    const other = unlessRejected(() => spaceFor(withOptions(base, { targetOption: [...given, setting].join(',') })));
+    // A target may throw for a value that needs a further setup.
+    const other = orUndefined(() => spaceFor(withOptions(base, { targetOption: [...given, setting].join(',') })));
     // An option that gives up a guarantee also lifts the limits that the guarantee has put on the faults.
     if (other === undefined || !space.workloads.every((name) => other.workloads.includes(name))) return [];
     const nemeses = withMostFaults(other).nemeses.filter((name) => !searched.includes(name));
@@ -41,7 +43,7 @@ export function describeSkippedFaults(
   spaceFor: SpaceFor,
 ): string | undefined {
   const { base, fixed, anyOrder } = space;
-  if (fixed.has('nemesis')) return undefined;
+  if (fixed.has('nemesis') || base.schedule !== undefined) return undefined;
   const reason = `which ${base.target} does not claim to tolerate`;
   if (system.kind === 'state-machine') return anyOrder ? undefined : `skipping any-order, ${reason}`;
   const stronger = strongestOptionOf(system, space, spaceFor);

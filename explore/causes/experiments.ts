@@ -19,3 +19,10 @@ export interface RepeatedRun extends SteppedRun {
 
 /** Resolves with undefined if the run had no verdict. */
 export type Repeat = (spec: TestSpec) => Promise<RepeatedRun | undefined>;
+
+const crashesIn = ({ faults }: SteppedRun): number =>
+  faults.filter(({ fault: { f } }) => f === 'kill' || f === 'lose-unfsynced').length;
+
+/** A run in which a trigger has not fired lacks all the log lines of a restart, and so is useless for a comparison. */
+export const hasSameCrashes = (run: SteppedRun, original: SteppedRun): boolean =>
+  crashesIn(run) === crashesIn(original);

@@ -6,6 +6,7 @@ import { findNeighbours } from './neighbours.ts';
 
 const tuned = withOptions(defaultSpec('etcd', 'set', 1, 3), { targetOption: 'log-size=4,batch=1,pad=0,reads=local' });
 const spec = withScheduleOf(tuned, ['at 1 s kill n1 n2', 'at 2 s start n1 n2', 'at 3 s pause n3']);
+const original = { steps: [], faults: [] };
 const parameters = [
   { name: 'log-size', default: 1000 },
   { name: 'batch', default: 100 },
@@ -22,7 +23,7 @@ const needing =
 
 test('each fault and tuning parameter that the violation needs is named, with its smallest change', async () => {
   const repeat = needing('kill n1 n2', 'log-size=4', 'pad=0', 'reads=local');
-  const { passing, failing, variations } = await findNeighbours(spec, parameters, repeat);
+  const { passing, failing, variations } = await findNeighbours(spec, original, parameters, repeat);
   expect([passing.length, failing.length]).toEqual([2, 3]);
   expect(variations).toEqual({
     seeds: 3,
@@ -35,21 +36,30 @@ test('each fault and tuning parameter that the violation needs is named, with it
 });
 
 test('a fault is omitted if its milder form fails too', async () => {
-  const { variations } = await findNeighbours(spec, parameters, needing('kill n1'));
+  const { variations } = await findNeighbours(spec, original, parameters, needing('kill n1'));
   expect(variations.passingChanges).toEqual([{ kind: 'fault', fault: 'at 1 s kill n1 n2' }]);
 });
 
 test.each([
-  ['passes', { hasPassed: true }, 3],
-  ['has another violation', {}, 2],
+  ['passes', { ...original, hasPassed: true }, 3],
+  ['has another violation', original, 3],
   ['has no verdict', undefined, 2],
 ])('no change is named if another seed %s', async (_, run, seeds) => {
   const repeat = async (changed) => (changed.seed === 2 ? run : needing('kill n1')(changed));
-  const { variations } = await findNeighbours(spec, parameters, repeat);
+  const { variations } = await findNeighbours(spec, original, parameters, repeat);
   expect(variations).toEqual({ seeds, failingSeeds: 2, passingChanges: [] });
 });
 
 test('a run without faults, or with interrupted experiments, has no neighbours', async () => {
-  expect(await findNeighbours(tuned, parameters, () => expect.unreachable())).toEqual({ passing: [], failing: [] });
-  expect(await findNeighbours(spec, parameters, async () => undefined)).toEqual({ passing: [], failing: [] });
+  expect(await findNeighbours(tuned, original, parameters, () => expect.unreachable())).toEqual({
+    passing: [],
+    failing: [],
+  });
+  expect(await findNeighbours(spec, original, parameters, async () => undefined)).toEqual({ passing: [], failing: [] });
+});
+
+test('another seed is not compared if its crash has not fired', async () => {
+  const crashed = { steps: [], faults: [{ fault: { f: 'kill' } }] };
+  const repeat = async ({ seed }) => ({ ...(seed === 2 ? original : crashed), hasPassed: seed !== 1 });
+  expect((await findNeighbours(spec, crashed, parameters, repeat)).passing).toMatchObject([crashed, crashed]);
 });

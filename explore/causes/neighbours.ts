@@ -1,13 +1,14 @@
 /** Repeats a failing run with other seeds, milder faults, and default tuning parameters. */
 
 import type { RunChange, Variations } from '../../harness/causes/variations.ts';
+import { maskedEntry } from '../../harness/secrets/spec-secrets.ts';
 import { faultDescriptors } from '../../harness/spec/fault.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { TuningParameter } from '../../node-contract/system.ts';
 import { targetOptionsOf, withoutTargetOptions } from '../search/settings.ts';
 import { entriesOf } from '../search/site-schedules.ts';
 import { milderEntries } from '../shrink/simpler-schedule.ts';
-import type { Repeat, RepeatedRun, SteppedRun } from './experiments.ts';
+import { hasSameCrashes, type Repeat, type RepeatedRun, type SteppedRun } from './experiments.ts';
 
 /** The runs that resemble a failing one. */
 export interface Neighbours {
@@ -32,13 +33,14 @@ const changedParametersMax = 4;
 /** A milder fault, such as a kill that spares a node, still causes the log lines that the original causes in any case. */
 function changesOfFault(spec: TestSpec, index: number): Alternatives {
   const schedule = spec.schedule!;
-  const fault = schedule.faults[index]!;
+  const entry = schedule.faults[index]!;
+  const fault = maskedEntry(entry);
   const withFaults = (faults: readonly string[]): TestSpec => ({ ...spec, schedule: { ...schedule, faults } });
   const omitted: Variant = { change: { kind: 'fault', fault }, spec: withFaults(schedule.faults.toSpliced(index, 1)) };
-  const replacement = milderEntries('faults', fault, spec).at(-1);
+  const replacement = milderEntries('faults', entry, spec).at(-1);
   if (replacement === undefined) return [omitted];
   const milder = withFaults(schedule.faults.with(index, replacement));
-  return [{ change: { kind: 'fault', fault, replacement }, spec: milder }, omitted];
+  return [{ change: { kind: 'fault', fault, replacement: maskedEntry(replacement) }, spec: milder }, omitted];
 }
 
 const changesOfLastFaults = (spec: TestSpec): readonly Alternatives[] =>
@@ -60,7 +62,7 @@ async function runOtherSeeds(spec: TestSpec, repeat: Repeat): Promise<readonly R
   const runs: RepeatedRun[] = [];
   for (let offset = 1; offset <= otherSeeds; offset++) {
     const run = await repeat({ ...spec, seed: (spec.seed + offset) % 2 ** 32 });
-    if (run?.hasPassed || run?.hasFailed) runs.push(run);
+    if (run !== undefined) runs.push(run);
   }
   return runs;
 }
@@ -68,6 +70,7 @@ async function runOtherSeeds(spec: TestSpec, repeat: Repeat): Promise<readonly R
 /** Makes at most 15 runs, and none if the schedule has no faults. */
 export async function findNeighbours(
   spec: TestSpec,
+  original: SteppedRun,
   parameters: readonly TuningParameter[],
   repeat: Repeat,
 ): Promise<Neighbours> {
@@ -75,7 +78,7 @@ export async function findNeighbours(
   if (faultChanges.length === 0) return { passing: [], failing: [] };
   const reseeded = await runOtherSeeds(spec, repeat);
   const failing = reseeded.filter(({ hasFailed }) => hasFailed);
-  const passing = reseeded.filter(({ hasPassed }) => hasPassed);
+  const passing = reseeded.filter((run) => run.hasPassed && hasSameCrashes(run, original));
   const passingChanges: RunChange[] = [];
   for (const alternatives of [...faultChanges, ...changesOfTuning(spec, parameters)]) {
     for (const variant of alternatives) {

@@ -188,7 +188,7 @@ describe('the crashes', () => {
   test('do not continue a run that has failed', () => {
     const { crashes, coverage } = search(() => ['rename /a to /b'], { findings: () => [{}] });
     expect(crashes).toEqual([]);
-    expect(describeSituations(coverage)).toMatch(/recovery of all nodes +reached; found a violation\n/);
+    expect(describeSituations(coverage)).toMatch(/recovery of all nodes +reached; a run had a violation\n/);
   });
 
   test('are not reported as impossible in a situation that gets none', () => {

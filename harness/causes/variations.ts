@@ -15,9 +15,9 @@ export type RunChange =
 
 /** The results of repeating a failing run with other seeds, and with small changes. */
 export interface Variations {
-  /** The number of other seeds with which the run either passed or had the same violation. */
+  /** The number of other seeds whose runs ended with a verdict. */
   readonly seeds: number;
-  /** The number of those with which it had the violation. */
+  /** The number of those that had the same violation. */
   readonly failingSeeds: number;
   /** The changes with which the run passes. Empty unless all other seeds fail, because a pass could otherwise be chance. */
   readonly passingChanges: readonly RunChange[];

@@ -137,7 +137,7 @@ export interface Results {
   readonly unsyncedWrites?: UnsyncedWrites;
   /** For a shrunk finding of a cluster, whether it recurs with other seeds, and the small changes with which it passes. */
   readonly variations?: Variations;
-  /** Up to ten lines that the node which showed the violation logged since the first fault. Present in a shrunk run of servers with faults, if no cause was confirmed. */
+  /** Up to 14 lines that the node which showed the violation logged since the first fault. Present in a shrunk run of servers with faults, if no cause was confirmed. */
   readonly logsBeforeViolation?: readonly NodeEvent[];
   /**
    * Why a violation is to be expected: `'bug'` if a bug was enabled, `'limit'` if every violation is a known limitation

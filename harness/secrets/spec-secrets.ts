@@ -1,7 +1,7 @@
 /** The secrets in a spec, which ftest neither stores nor prints. */
 import { flagOf, specOptions } from '../options/spec-options.ts';
 import { SpecError, type TestSpec } from '../spec/spec.ts';
-import { registerCommand, registerEnvironment, secretMask, withSecretsMasked } from './secrets.ts';
+import { maskSecrets, registerCommand, registerEnvironment, secretMask, withSecretsMasked } from './secrets.ts';
 
 const freeTextFlags = [flagOf('client'), flagOf('test'), flagOf('targetOption'), flagOf('upgradeTo')];
 
@@ -12,6 +12,19 @@ const freeTextFlags = [flagOf('client'), flagOf('test'), flagOf('targetOption'),
 const freeTextOf = ({ options }: TestSpec): Readonly<Record<string, string>> =>
   Object.fromEntries(Object.entries(options).filter(([name]) => freeTextFlags.includes(name)));
 
+/** An upgrade in a schedule has target options, which a search copies from `--upgrade-to`. */
+const upgradeSettings = / upgrade [^=]* to (.*)/;
+
+const upgradesOf = ({ schedule }: TestSpec): string =>
+  (schedule?.faults ?? []).flatMap((entry) => upgradeSettings.exec(entry)?.[1] ?? []).join(' ');
+
+/** Returns an entry of a schedule as it may be stored. */
+export const maskedEntry = (entry: string): string =>
+  entry.replace(
+    upgradeSettings,
+    (all, settings: string) => all.slice(0, all.length - settings.length) + maskSecrets(settings),
+  );
+
 export function registerSecretsOf(spec: TestSpec): void {
   registerEnvironment(freeTextOf(spec));
   registerCommand(specOptions(spec).test ?? '');
@@ -21,17 +34,22 @@ export function registerSecretsOf(spec: TestSpec): void {
 /** Returns the spec as it may be stored. */
 export function maskedSpec(spec: TestSpec): TestSpec {
   registerSecretsOf(spec);
-  const { options, program } = spec;
+  const { options, program, schedule } = spec;
   return {
     ...spec,
     options: { ...options, ...withSecretsMasked(freeTextOf(spec)) },
+    ...(schedule && { schedule: { ...schedule, faults: schedule.faults.map(maskedEntry) } }),
     ...(program && { program: { ...program, args: withSecretsMasked(program.args) } }),
   };
 }
 
 /** Throws a SpecError if a spec was read from a stored run or a schedule in which a secret had been masked. */
 export function checkUnmasked(spec: TestSpec): void {
-  const texts = Object.entries({ ...freeTextOf(spec), bin: spec.program?.args.join(' ') ?? '' });
+  const texts = Object.entries({
+    ...freeTextOf(spec),
+    bin: spec.program?.args.join(' ') ?? '',
+    schedule: upgradesOf(spec),
+  });
   const [name] = texts.find(([, text]) => text.includes(secretMask)) ?? [];
   if (name === undefined) return;
   const advice =

@@ -1,6 +1,7 @@
 /** The terminal summary of a cluster's finding: the violation, its faults, and its explanation on one screen. */
 
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { maskedEntry } from '../../harness/secrets/spec-secrets.ts';
 import { displayText, plural, wrap } from '../../history/display.ts';
 import { screenLines } from '../application/cause-text.ts';
 import { describeClusterCause } from '../explain/cluster-cause-text.ts';
@@ -28,7 +29,7 @@ export function renderClusterSummary(
     wrapped(headline && `${headline.line}. ${headline.evidence} ${headline.advice}`.trim()),
     violationLinesMax,
   );
-  const faults = limited(wrapped(`Faults: ${spec.schedule?.faults.join('; ')}.`), faultLinesMax);
+  const faults = limited(wrapped(`Faults: ${spec.schedule?.faults.map(maskedEntry).join('; ')}.`), faultLinesMax);
   const remarks = [...conclusions, describeExpected(results)].flatMap(wrapped);
   const opening = [...violation, ...faults, ...remarks, ''];
   const cause = describeClusterCause(results).map((line) => `  ${line}`);

@@ -12,12 +12,13 @@ interface SituationRow {
 }
 
 function coverageOf({ isReached, sites, crashedSites, hasViolation, isWithoutCrashes }: SituationRow): string {
-  if (!isReached) return 'never reached';
+  if (!isReached) return hasViolation ? 'not completed' : 'never reached';
   if (sites > 0) return `crashed at ${crashedSites} of ${plural(sites, 'file operation')}`;
   return hasViolation || isWithoutCrashes ? 'reached' : 'reached, with no file operation to crash at';
 }
 
-const outcomeOf = (row: SituationRow): string => `${coverageOf(row)}${row.hasViolation ? '; found a violation' : ''}`;
+const outcomeOf = (row: SituationRow): string =>
+  `${coverageOf(row)}${row.hasViolation ? '; a run had a violation' : ''}`;
 
 /** Returns lines with a final newline, or nothing if the search had no situations. */
 export function describeSituations(rows: readonly SituationRow[] = []): string {
