@@ -79,6 +79,7 @@ export const commandTable: Readonly<Record<CommandName, CommandDefinition>> = {
     takesExtraArguments: true,
     examples: [
       ['ftest explore my-app --for 10m', "search for faults that break your application's scenario"],
+      ['ftest explore etcd --runtime sim --program-dir DIR', 'search a release of a server'],
       ['ftest explore raft --bug stale-read', 'watch the search find a known bug'],
       ['ftest explore --bin node.js --workload broadcast', 'search a Maelstrom program'],
     ],

@@ -89,6 +89,10 @@ export async function withClusterCause(
   if (violation === undefined || results.checkers.determinism !== undefined) return outcome;
   const hasTriggeredFault = entriesOf(spec).some(({ trigger }) => trigger?.startsWith('io:'));
   if (!hasTriggeredFault && !hasOnlyNativeNodes(results)) return outcome;
+  if (entriesOf(spec).length === 0 && spec.nemesis.length > 0) {
+    notify('no experiments were made, because shrinking did not turn the random faults into a schedule');
+    return outcome;
+  }
   const passing: SteppedRun[] = [];
   const progress = new ExperimentProgress(notify);
   const repeat = async (changed: TestSpec, activity: string): Promise<RepeatedRun | undefined> => {
