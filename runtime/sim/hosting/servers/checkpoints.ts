@@ -62,7 +62,7 @@ export async function fromCheckpoint(
     const chain = keys.map((key) => new Checkpoint(imageFolder, isShared ? `${key}-${variant}` : randomUUID(), limits));
     if (!isShared) {
       journal.announce?.(
-        `the boots of ${test.spec.target} differ although they have the same seed, so each run boots again: its plan, setUp, and prepare must not keep state between runs`,
+        `the boots of ${test.spec.target} differ although they have the same seed, so each run boots again: its plan, setUp, and prepare must not keep state between runs, and no other command may create stores in the working folder meanwhile`,
       );
     }
     // A chain cannot be made without playing it back, or if it does not fit into the memory. A trial does not have to repeat exactly.
