@@ -136,9 +136,8 @@ export const entries: readonly Entry[] = [
     fixed: newEtcd,
     onFixed: 'valid in 4 of 4 runs.',
     simulated: {
-      command: longEtcdSearch,
-      result:
-        '`explore` has found it in repeated operations, whose period was tuned with this bug known. With seed 1, it misses it in six CPU minutes, and in ten on 3.5.2.',
+      command: 'explore etcd --runtime sim --seed 1 --for 20m --keep-going',
+      result: '`explore` finds it with seed 1, in repeated operations, whose period was tuned with this bug known.',
     },
   },
   {
@@ -260,7 +259,7 @@ export const entries: readonly Entry[] = [
     simulated: {
       command: 'explore zookeeper --runtime sim --seed 1 --for 10m --keep-going',
       result:
-        '`explore` finds it on 3.9.3 with seed 1, in the restart after a disk error. That situation was added with this bug known.',
+        '`explore` finds it on 3.9.3 and 3.10.0 with seed 1, in the restart after a disk error. That situation was added with this bug known. On 3.10.0, a node whose gap ended at a new epoch started without the writes.',
     },
   },
   {
