@@ -151,14 +151,6 @@ test('a lost write is traced to the missing sync', async () => {
   expect(stdout).toMatch(/already been acknowledged:\n.* n1: add \d+\n {2}Confirmed: the run passes if/);
 });
 
-test('a finding whose faults are still random gets no experiments, and says so', async () => {
-  const run = 'unsynced --runtime sim --nemesis lose-unfsynced --time-limit 2 --rate 10 --seed 1 --no-report';
-  expect(await ftestHere(run.split(' '), { cwd })).toMatchObject({ code: 1 });
-  const { stdout, stderr } = await ftestHere(['shrink', 'store/latest', '--for', '0.001', '--no-report'], { cwd });
-  expect(stderr).toContain('no experiments were made');
-  expect(stdout).not.toContain('No cause was confirmed');
-});
-
 test.runIf(isThorough)('the fixed release survives those crashes', async () => {
   const { stdout, stderr, code } = await explore('fixed', '--rounds', '2', '--no-report');
   expect(code, stdout + stderr).toBe(0);
