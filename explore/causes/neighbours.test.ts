@@ -63,3 +63,9 @@ test('another seed is not compared if its crash has not fired', async () => {
   const repeat = async ({ seed }) => ({ ...(seed === 2 ? original : crashed), hasPassed: seed !== 1 });
   expect((await findNeighbours(spec, crashed, parameters, repeat)).passing).toMatchObject([crashed, crashed]);
 });
+
+test('a parameter is not named if the crash has not fired without it', async () => {
+  const crashed = { steps: [], faults: [{ fault: { f: 'kill' } }] };
+  const { passing, variations } = await findNeighbours(spec, crashed, parameters, needing('log-size=4'));
+  expect([passing, variations.passingChanges]).toEqual([[], []]);
+});

@@ -21,6 +21,7 @@ export interface Neighbours {
 interface Variant {
   readonly change: RunChange;
   readonly spec: TestSpec;
+  readonly omitsFault?: true;
 }
 
 /** Changes of one fault or parameter, the smallest first. */
@@ -36,7 +37,11 @@ function changesOfFault(spec: TestSpec, index: number): Alternatives {
   const entry = schedule.faults[index]!;
   const fault = maskedEntry(entry);
   const withFaults = (faults: readonly string[]): TestSpec => ({ ...spec, schedule: { ...schedule, faults } });
-  const omitted: Variant = { change: { kind: 'fault', fault }, spec: withFaults(schedule.faults.toSpliced(index, 1)) };
+  const omitted: Variant = {
+    change: { kind: 'fault', fault },
+    spec: withFaults(schedule.faults.toSpliced(index, 1)),
+    omitsFault: true,
+  };
   const replacement = milderEntries('faults', entry, spec).at(-1);
   if (replacement === undefined) return [omitted];
   const milder = withFaults(schedule.faults.with(index, replacement));
@@ -83,7 +88,7 @@ export async function findNeighbours(
   for (const alternatives of [...faultChanges, ...changesOfTuning(spec, parameters)]) {
     for (const variant of alternatives) {
       const run = await repeat(variant.spec);
-      if (!run?.hasPassed) continue;
+      if (!run?.hasPassed || !(variant.omitsFault || hasSameCrashes(run, original))) continue;
       passing.push(run);
       if (failing.length === otherSeeds) passingChanges.push(variant.change);
       break;

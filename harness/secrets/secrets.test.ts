@@ -118,3 +118,9 @@ test('a secret of an upgrade is masked in the schedule too', () => {
   expect(masked.schedule.faults).toEqual(['at 1 s upgrade n1 to password=***', 'at 2 s kill n1']);
   expect(() => checkUnmasked({ ...masked, options: {} })).toThrow('--schedule');
 });
+
+test('the path of an upgrade stays usable if it contains a password', () => {
+  const faults = ['at 1 s upgrade n1 to program-dir=/opt/pear-tree-4712/bin'];
+  const masked = maskedSpec({ options: { 'target-option': 'password=pear-tree-4712' }, schedule: { faults } });
+  expect(masked).toEqual({ options: { 'target-option': 'password=***' }, schedule: { faults } });
+});

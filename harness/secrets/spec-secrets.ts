@@ -18,11 +18,15 @@ const upgradeSettings = / upgrade [^=]* to (.*)/;
 const upgradesOf = ({ schedule }: TestSpec): string =>
   (schedule?.faults ?? []).flatMap((entry) => upgradeSettings.exec(entry)?.[1] ?? []).join(' ');
 
+/** The settings that select a release are names and paths. */
+const maskedSetting = (setting: string): string =>
+  /^(?:program-dir|image|bin|bug)=/.test(setting) ? setting : maskSecrets(setting);
+
 /** Returns an entry of a schedule as it may be stored. */
 export const maskedEntry = (entry: string): string =>
   entry.replace(
     upgradeSettings,
-    (all, settings: string) => all.slice(0, all.length - settings.length) + maskSecrets(settings),
+    (all, settings: string) => all.slice(0, all.length - settings.length) + settings.replace(/[^\s,]+/g, maskedSetting),
   );
 
 export function registerSecretsOf(spec: TestSpec): void {
