@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { hasSupervisor } from '../runtime/sim/linux/testing/machines.ts';
@@ -42,3 +42,26 @@ test('a built-in server that needs an image fails as in the library if there is 
   expect(error.message).toContain('cockroachdb/cockroach');
   expect(error).toEqual(await errorWith({ FTEST_DEBUG: '1' }));
 });
+
+test.runIf(canSimulate('etcd'))(
+  'etcd may wait for TCP keep-alive if the receiver of a snapshot loses power',
+  async () => {
+    const snapshots = '/var/lib/etcd/data/member/snap';
+    // The peers forget their recent entries when they restart, so n1 needs a snapshot.
+    const faults = [
+      'at 0 s kill n1',
+      'at 4 s kill n2 n3',
+      'at 4.1 s start n2 n3',
+      'at 8 s start n1 wait 0 ms',
+      `at 8.001 s lose-unfsynced n1 on io:rename ${snapshots}/* to ${snapshots}/*.snap.db`,
+    ];
+    const schedule = join(store, 'interrupted-snapshot.yaml');
+    writeFileSync(schedule, JSON.stringify({ 'ftest-schedule': 1, faults }));
+    const load = '--workload set --rate 30 --time-limit 8.5 --op-timeout 0.2';
+    const args = `etcd --runtime sim --nodes 3 ${load} --target-option snapshot-count=16 --seed 1 --no-report --json`;
+    const { stdout } = await ftest([...args.split(' '), '--schedule', schedule, '--store', store]);
+    const { valid, checkers } = JSON.parse(stdout);
+    expect(valid).toBe(true);
+    expect(checkers.recovery.recoveredAfterMs).toBeGreaterThan(30_000);
+  },
+);

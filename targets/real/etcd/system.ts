@@ -5,6 +5,7 @@ import {
   type Endpoint,
   installationOnPath,
   type Placement,
+  recoveryAfter,
 } from '../../../harness/systems/container-system.ts';
 import type { ServiceName } from '../../../node-contract/service.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
@@ -86,6 +87,8 @@ export const etcd = defineServer({
   guaranteesWith,
   clientPorts: [clientPort, healthPort],
   peerPorts: [peerPort],
+  // The transfer of a snapshot has no timeout. If its receiver loses power, only a keep-alive probe makes the leader try again.
+  recoveryMs: recoveryAfter({ peerKeepAlive: 30_000 }),
   membership: { remove: removeMember, add: addMember },
   operations,
   plan,
