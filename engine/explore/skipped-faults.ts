@@ -1,6 +1,6 @@
 /** Names the faults that a simulated search leaves out because of the target's guarantees. */
 
-import { type SearchSpace, targetOptionsOf } from '../../explore/search/settings.ts';
+import { hasTargetOption, type SearchSpace, targetOptionsOf } from '../../explore/search/settings.ts';
 import { withMostFaults } from '../../explore/search/tolerant-workloads.ts';
 import { withOptions } from '../../harness/options/spec-options.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
@@ -23,7 +23,7 @@ function strongestOptionOf(system: TestedSystem, space: SearchSpace, spaceFor: S
   const given = targetOptionsOf(base);
   const searched = withMostFaults(space).nemeses;
   const settings = (system.options ?? [])
-    .filter(({ name }) => !given.some((each) => each.split('=')[0]?.trim() === name))
+    .filter(({ name }) => !hasTargetOption(base, name))
     .flatMap(({ name, values }) => values.slice(1).map((value) => `${name}=${value}`));
   const candidates = settings.flatMap((setting) => {
     // A target may throw for a value that needs a further setup.

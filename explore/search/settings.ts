@@ -349,15 +349,19 @@ export const unlessFixed = (fields: Partial<TestSpec>, fixed: ReadonlySet<string
 /** Sets options, except those that the user gave in `given`. Target options are merged by name. */
 export function withChosenOptions(spec: TestSpec, values: OptionValues, given: TestSpec): TestSpec {
   const chosen = withOptions(spec, values);
-  const nameOf = (choice: string): string | undefined => choice.split('=')[0]?.trim();
   const kept = targetOptionsOf(given);
-  const others = targetOptionsOf(chosen).filter((choice) => !kept.map(nameOf).includes(nameOf(choice)));
+  const others = targetOptionsOf(chosen).filter((choice) => !hasTargetOption(given, optionNameOf(choice)));
   const merged = { ...chosen, options: { ...chosen.options, ...given.options } };
   return withOptions(merged, { targetOption: [...kept, ...others].join(',') });
 }
 
 /** Returns the `name=value` pairs of `--target-option`. */
 export const targetOptionsOf = (spec: TestSpec): readonly string[] => specOptions(spec).targetOption?.split(',') ?? [];
+
+const optionNameOf = (choice: string): string => choice.split('=')[0]!.trim();
+
+export const hasTargetOption = (spec: TestSpec, name: string): boolean =>
+  targetOptionsOf(spec).map(optionNameOf).includes(name);
 
 /**
  * Half of the runs lower the tuning parameters so that rare code paths, such as snapshots, run often. Half of those set

@@ -5,7 +5,7 @@ import { secondsOf } from '../../harness/schedule/fault-syntax.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { type Random, randomStream } from '../../harness/support/random.ts';
 import { nsPerMs } from '../../history/time-units.ts';
-import { chooseSpec, chooseTuning, type SearchSpace, targetOptionsOf, withChosenOptions } from '../search/settings.ts';
+import { chooseSpec, chooseTuning, hasTargetOption, type SearchSpace, withChosenOptions } from '../search/settings.ts';
 import { withBursts, withScheduleOf } from '../search/site-schedules.ts';
 import { spaceOfTurn, withMostFaults } from '../search/tolerant-workloads.ts';
 import {
@@ -214,9 +214,7 @@ class Series {
   /** The first series tries each value of an explored option with each service, unless the user has chosen one. */
   #options(): readonly Survey[] {
     const { base, fixed, services, exploredOptions = [] } = this.#space;
-    const isGiven = (name: string): boolean =>
-      targetOptionsOf(base).some((each) => each.split('=')[0]?.trim() === name);
-    const open = this.#number === 0 ? exploredOptions.filter(({ name }) => !isGiven(name)) : [];
+    const open = this.#number === 0 ? exploredOptions.filter(({ name }) => !hasTargetOption(base, name)) : [];
     const choices = open.flatMap(({ name, values }) => values.slice(1).map((value) => `${name}=${value}`));
     const workloads = fixed.has('workload') ? [base.workload] : services.map(([workload]) => workload!);
     return choices.flatMap((choice) =>
