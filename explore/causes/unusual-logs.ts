@@ -2,34 +2,17 @@
 
 import { groupBy } from '../../checkers/group-by.ts';
 import type { NodeEvent } from '../../harness/causes/node-event.ts';
-import { isStackFrame, logKindOf, messageOf } from '../../harness/recording/log-kinds.ts';
+import { isStackFrame, logKindOf, messageOf, summaryOfLog } from '../../harness/recording/log-kinds.ts';
 import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
-import { orUndefined } from '../../harness/support/or-undefined.ts';
 
 const routineLinesMin = 8;
-const numbersMax = 2;
 
 /** The length to which an explanation shortens a log line or a file operation. */
 export const textLengthMax = 150;
 
 const warning = /\b(?:warn(?:ing)?|wrn|err(?:or)?|fatal|ftl|panic)\b| [WEC] \| /i;
 
-/** The fields of a structured line that say nothing about its event. */
-const commonField = /^@?(?:msg|message|level|ts|t|time|timestamp|caller|logger|name|pid|hostname)$/;
-
-/** Returns the message of a line. A structured line has its values in further fields, so the numbers and the error follow. */
-export function logTextOf({ text }: ProgramStep): string {
-  const message = messageOf(text);
-  const isStructured = text.startsWith('{') && message !== text;
-  const fields = (isStructured && orUndefined(() => Object.entries(JSON.parse(text)))) || [];
-  // Parsing has rounded any larger number.
-  const numbers = fields.filter(([name, value]) => Number.isSafeInteger(value) && !commonField.test(name));
-  const shown = [...numbers.slice(0, numbersMax), ...fields.filter(([name]) => /^err(?:or)?$/.test(name))];
-  return shortened(
-    [message, ...shown.map(([name, value]) => `${name}=${JSON.stringify(value)}`)].join(' '),
-    textLengthMax,
-  );
-}
+export const logTextOf = ({ text }: ProgramStep): string => shortened(summaryOfLog(text), textLengthMax);
 
 export const logEventOf = (step: ProgramStep): NodeEvent => ({
   node: step.from,

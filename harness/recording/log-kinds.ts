@@ -1,7 +1,14 @@
 /** Separates the fixed part of a log line from its time, its numbers, and its names. */
 
+import { orUndefined } from '../support/or-undefined.ts';
+
 /** The fields in which structured loggers put the message. */
 const jsonMessage = /"(?:msg|message)":"((?:[^"\\]|\\.)*)"/;
+
+/** The fields of a structured line that say nothing about its event. */
+const commonField = /^@?(?:msg|message|level|ts|t|time|timestamp|caller|logger|name|pid|hostname)$/;
+
+const numbersMax = 2;
 
 /** A time, a level, and the names of a thread and a class. */
 const prefix = /^(?:\s*(?:\[(?:[^[\]]|\[[^[\]]*\])*\]\S*|[\d:.,/TZ+-]+|[A-Z]+|[a-z]\w*(?:\.\w+){2,}|[-|])(?=\s))+\s*/;
@@ -15,6 +22,17 @@ export const isStackFrame = (line: string): boolean => stackFrame.test(line);
 
 /** Returns a log line without the parts that every line has. */
 export const messageOf = (line: string): string => jsonMessage.exec(line)?.[1] ?? line.replace(prefix, '');
+
+export const isStructuredLog = (line: string): boolean => line.startsWith('{') && jsonMessage.test(line);
+
+/** Returns the message of a line. A structured line has its values in further fields, so the numbers and the error follow. */
+export function summaryOfLog(line: string): string {
+  const fields = (isStructuredLog(line) && orUndefined(() => Object.entries(JSON.parse(line)))) || [];
+  // Parsing has rounded any larger number.
+  const numbers = fields.filter(([name, value]) => Number.isSafeInteger(value) && !commonField.test(name));
+  const shown = [...numbers.slice(0, numbersMax), ...fields.filter(([name]) => /^err(?:or)?$/.test(name))];
+  return [messageOf(line), ...shown.map(([name, value]) => `${name}=${JSON.stringify(value)}`)].join(' ');
+}
 
 /**
  * Returns the longest sequence of at least three plain words near the start of a log line, which is usually the fixed part of

@@ -100,3 +100,18 @@ test('omits reads of program files, unless the run changes them', () => {
   const texts = ['read /app/main.js', 'stat /app/node_modules/pg/package.json', ...kept];
   expect(shownOf(...texts.map((text) => local('file', text)))).toEqual(kept.map((text) => `app1: ${text}`));
 });
+
+test("always shows the file operation at which a server was crashed, but not its others or a peer's", () => {
+  const file = (from, text) => ({ kind: 'file', from, text, sentNs: 5e6 });
+  const steps = [request(1, 'COMMIT', 1, 2), file('db1', 'write /a'), file('db1', 'unlink /b'), file('n2', 'write /c')];
+  const kill = { process: 'nemesis', f: 'kill', value: { f: 'kill', nodes: ['db1'] }, time: 5e6 };
+  const { events } = programEvents(steps, { length: 1, op: () => kill }, [], Number.POSITIVE_INFINITY);
+  expect(events.map(({ weight }) => weight)).toEqual([weights.near, weights.inFile, weights.always, weights.near]);
+});
+
+test('shows the message of a long structured line, and all of it in the long trace', () => {
+  const text = JSON.stringify({ level: 'warn', caller: 'a/'.repeat(60), msg: 'cannot send', index: 9, error: 'reset' });
+  const [{ lines }] = eventsOf({ kind: 'log', from: 'n1', text, sentNs: 0 });
+  expect(lines(1)).toEqual(['n1 logs: cannot send index=9 error="reset"']);
+  expect(lines(50)).toEqual([`n1 logs: ${text}`]);
+});

@@ -2,6 +2,7 @@
 
 import { firstWhere } from '../../checkers/binary-search.ts';
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
+import { isStructuredLog, summaryOfLog } from '../../harness/recording/log-kinds.ts';
 import { noteOf, type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 import { isFaultOp } from '../../harness/spec/fault.ts';
 import { shortRequest } from '../../harness/sql/short-sql.ts';
@@ -66,6 +67,22 @@ function hasFaultBetween(history: Lines, fromNs: number, toNs: number): boolean 
   return false;
 }
 
+/** Returns the file operation that each crash has directly followed, if any. */
+function crashedStepsOf(steps: readonly ProgramStep[], history: Lines): ReadonlySet<ProgramStep> {
+  const lastByCrash = new Map<number, ProgramStep>();
+  for (const step of steps.filter(({ kind }) => kind === 'file')) {
+    const { from, sentNs } = step;
+    for (let line = lastLineAt(history, sentNs + triggerDelayNs); line >= 0; line--) {
+      const op = history.op(line);
+      if (op.time < sentNs) break;
+      const fault = isFaultOp(op) ? op.value : undefined;
+      const isCrash = fault?.f === 'kill' || fault?.f === 'lose-unfsynced';
+      if (isCrash && fault.nodes.includes(from)) lastByCrash.set(line, step);
+    }
+  }
+  return new Set(lastByCrash.values());
+}
+
 function describeResult(
   { kind, half, text, sentNs, lockWaitNs, response }: Part,
   history: Lines,
@@ -96,9 +113,15 @@ function subjectOf({ from, to, connection, transaction, op, call, half, isGuesse
     .join(' ');
 }
 
+/** A structured line has its message after other fields, where truncation would remove it. */
+function logBodyOf(line: string, lengthMax: number): string {
+  const text = line.length > lengthMax && isStructuredLog(line) ? summaryOfLog(line) : line.replace(timestamp, '');
+  return truncate(shortened(text, Number.POSITIVE_INFINITY), lengthMax);
+}
+
 function bodyOf({ kind, half, text, response }: Part, scale: number): string {
   const lengthMax = scale * lengthsMax.text;
-  if (kind === 'log') return truncate(shortened(text.replace(timestamp, ''), Number.POSITIVE_INFINITY), lengthMax);
+  if (kind === 'log') return logBodyOf(text, lengthMax);
   if (half === 'response') return shortened(response!.text, lengthMax);
   // The long trace has statements as they were sent, so that a hold can be copied from it.
   return scale === 1 && (kind === 'request' || kind === 'hold')
@@ -217,12 +240,15 @@ export function programEvents(
   // A response follows the steps that its server took in the same instant.
   const rankOf = ({ half }: Part): number => Number(half === 'response');
   const sorted = partsOf(steps, endNs).toSorted((a, b) => timeOfStep(a) - timeOfStep(b) || rankOf(a) - rankOf(b));
+  const crashed = crashedStepsOf(steps, history);
   const events = sorted.map((step): TraceEvent => {
     const isMarked =
+      crashed.has(step.whole) ||
       step.kind === 'hold' ||
       step.isSplitInCharacter === true ||
       (step.isLost === true && step.kind !== 'message' && !(step.kind === 'file' && rebuiltFile.test(step.text)));
-    const isHidden = noise.has(step.whole) || repeats.has(step.whole) || !past.has(step.whole);
+    const isIrrelevant = noise.has(step.whole) || repeats.has(step.whole) || !past.has(step.whole);
+    const isHidden = isIrrelevant && !crashed.has(step.whole);
     return {
       // A step precedes a fault that it triggers in the same instant.
       position: lastLineAt(history, timeOfStep(step) - 1) + 2 ** -25,
