@@ -32,7 +32,7 @@ test.each([`at 1 s kill n1 on io:${nameOf(50)}`, 'at 1.0505 s kill n1'])(
     const { window, runs } = await windowOf(crash, 13, 70);
     expect(window).toMatchObject({
       after: nameOf(50),
-      earlier: { distance: 38, operation: nameOf(12), passes: true },
+      earlier: { distance: 38, operation: nameOf(12), atNs: steps[12].sentNs, passes: true },
       later: { distance: 21, operation: nameOf(71), passes: true },
     });
     expect(runs).toBeLessThan(27);

@@ -110,7 +110,7 @@ class CrashWindowSearch {
       const target = targets[distance - 1]!;
       const run = await this.#crashAfter(target, source);
       if (run === undefined || !(run.hasPassed || run.hasFailed)) break;
-      const moved = { distance, operation: textOf(target), passes: run.hasPassed };
+      const moved = { distance, operation: textOf(target), atNs: target.sentNs, passes: run.hasPassed };
       if (run.hasPassed) passing = moved;
       else failing = moved;
     }

@@ -7,7 +7,7 @@ import type { TestSpec } from '../../harness/spec/spec.ts';
 /** A simulated run with its trace. */
 export interface SteppedRun {
   readonly steps: readonly ProgramStep[];
-  /** The faults as they were invoked, without selectors. */
+  /** The invocation and the completion of each fault, without selectors. */
   readonly faults: readonly TimedFault[];
 }
 
@@ -20,9 +20,15 @@ export interface RepeatedRun extends SteppedRun {
 /** Resolves with undefined if the run had no verdict. */
 export type Repeat = (spec: TestSpec) => Promise<RepeatedRun | undefined>;
 
-const crashesIn = ({ faults }: SteppedRun): number =>
-  faults.filter(({ fault: { f } }) => f === 'kill' || f === 'lose-unfsynced').length;
+const isCrash = (fault: TimedFault['fault'] | undefined): boolean =>
+  fault?.f === 'kill' || fault?.f === 'lose-unfsynced';
 
-/** A run in which a trigger has not fired lacks all the log lines of a restart, and so is useless for a comparison. */
-export const hasSameCrashes = (run: SteppedRun, original: SteppedRun): boolean =>
-  crashesIn(run) === crashesIn(original);
+const crashesIn = ({ faults }: SteppedRun): number => faults.filter(({ fault }) => isCrash(fault)).length / 2;
+
+/**
+ * A run in which a trigger has not fired lacks all the log lines of a restart, and so is useless for a comparison.
+ *
+ * @param omitted A fault that the run leaves out on purpose.
+ */
+export const hasSameCrashes = (run: SteppedRun, original: SteppedRun, omitted?: TimedFault): boolean =>
+  crashesIn(run) + (isCrash(omitted?.fault) ? 1 : 0) === crashesIn(original);

@@ -1,12 +1,14 @@
 import { expect, test } from 'vitest';
 import { withOptions } from '../../harness/options/spec-options.ts';
 import { defaultSpec } from '../../harness/spec/spec.ts';
-import { withScheduleOf } from '../search/site-schedules.ts';
+import { entriesOf, withScheduleOf } from '../search/site-schedules.ts';
 import { findNeighbours } from './neighbours.ts';
 
 const tuned = withOptions(defaultSpec('etcd', 'set', 1, 3), { targetOption: 'log-size=4,batch=1,pad=0,reads=local' });
 const spec = withScheduleOf(tuned, ['at 1 s kill n1 n2', 'at 2 s start n1 n2', 'at 3 s pause n3']);
-const original = { steps: [], faults: [] };
+const runWith = (entries) => ({ steps: [], faults: entries.flatMap((entry) => [entry, entry]) });
+const original = runWith(entriesOf(spec));
+const uncrashed = runWith([]);
 const parameters = [
   { name: 'log-size', default: 1000 },
   { name: 'batch', default: 100 },
@@ -18,7 +20,7 @@ const needing =
   (...texts) =>
   async (changed) => {
     const hasFailed = texts.every((text) => JSON.stringify(changed).includes(text));
-    return { steps: [], faults: [], hasFailed, hasPassed: !hasFailed };
+    return { ...runWith(entriesOf(changed)), hasFailed, hasPassed: !hasFailed };
   };
 
 test('each fault and tuning parameter that the violation needs is named, with its smallest change', async () => {
@@ -59,13 +61,15 @@ test('a run without faults, or with interrupted experiments, has no neighbours',
 });
 
 test('another seed is not compared if its crash has not fired', async () => {
-  const crashed = { steps: [], faults: [{ fault: { f: 'kill' } }] };
-  const repeat = async ({ seed }) => ({ ...(seed === 2 ? original : crashed), hasPassed: seed !== 1 });
-  expect((await findNeighbours(spec, crashed, parameters, repeat)).passing).toMatchObject([crashed, crashed]);
+  const repeat = async ({ seed }) => ({ ...(seed === 2 ? uncrashed : original), hasPassed: seed !== 1 });
+  expect((await findNeighbours(spec, original, parameters, repeat)).passing).toMatchObject([original, original]);
 });
 
-test('a parameter is not named if the crash has not fired without it', async () => {
-  const crashed = { steps: [], faults: [{ fault: { f: 'kill' } }] };
-  const { passing, variations } = await findNeighbours(spec, crashed, parameters, needing('log-size=4'));
+test.each(['log-size=4', 'pause n3'])('%s is not named if the crash has not fired without it', async (text) => {
+  const repeat = async (changed) => {
+    const run = await needing(text)(changed);
+    return run.hasPassed ? { ...run, ...uncrashed } : run;
+  };
+  const { passing, variations } = await findNeighbours(spec, original, parameters, repeat);
   expect([passing, variations.passingChanges]).toEqual([[], []]);
 });

@@ -1,6 +1,7 @@
 /** Repeats a failing run with other seeds, milder faults, and default tuning parameters. */
 
 import type { RunChange, Variations } from '../../harness/causes/variations.ts';
+import type { TimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { maskedEntry } from '../../harness/secrets/spec-secrets.ts';
 import { faultDescriptors } from '../../harness/spec/fault.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
@@ -21,7 +22,7 @@ export interface Neighbours {
 interface Variant {
   readonly change: RunChange;
   readonly spec: TestSpec;
-  readonly omitsFault?: true;
+  readonly omittedFault?: TimedFault;
 }
 
 /** Changes of one fault or parameter, the smallest first. */
@@ -40,7 +41,7 @@ function changesOfFault(spec: TestSpec, index: number): Alternatives {
   const omitted: Variant = {
     change: { kind: 'fault', fault },
     spec: withFaults(schedule.faults.toSpliced(index, 1)),
-    omitsFault: true,
+    omittedFault: entriesOf(spec)[index]!,
   };
   const replacement = milderEntries('faults', entry, spec).at(-1);
   if (replacement === undefined) return [omitted];
@@ -88,7 +89,7 @@ export async function findNeighbours(
   for (const alternatives of [...faultChanges, ...changesOfTuning(spec, parameters)]) {
     for (const variant of alternatives) {
       const run = await repeat(variant.spec);
-      if (!run?.hasPassed || !(variant.omitsFault || hasSameCrashes(run, original))) continue;
+      if (!run?.hasPassed || !hasSameCrashes(run, original, variant.omittedFault)) continue;
       passing.push(run);
       if (failing.length === otherSeeds) passingChanges.push(variant.change);
       break;

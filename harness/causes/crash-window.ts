@@ -4,6 +4,8 @@ export interface MovedCrash {
   readonly distance: number;
   /** The operation that the crash then follows. */
   readonly operation: string;
+  /** The time of that operation. Absent in runs that earlier builds have stored. */
+  readonly atNs?: number;
   /** Whether that run passed the violated check, and violated no other. Otherwise it had the same violation. */
   readonly passes: boolean;
 }

@@ -51,3 +51,9 @@ test('the changes with which a run passes follow its other seeds', () => {
     'The violation recurs with 1 of 2 other seeds.',
   ]);
 });
+
+test('times distinguish the two ends of a window that have the same operation', () => {
+  const [earlier, later] = [1.4e9, 1.6e9].map((atNs) => ({ ...moved(2, true), atNs }));
+  const text = describeCrashWindow({ ...window, earlier, later }).join('\n');
+  expect(text).toMatch(/earlier, at 1.400 s, after:.*later, at 1.600 s, after:/s);
+});

@@ -1,6 +1,6 @@
 /** The explanation of a cluster's finding. It calls a crash the cause only if changing it has made the violation disappear. */
 
-import { type CrashWindow, isConfirmed, type MovedCrash } from '../../harness/causes/crash-window.ts';
+import { type CrashWindow, isConfirmed } from '../../harness/causes/crash-window.ts';
 import type { LogComparison } from '../../harness/causes/log-comparison.ts';
 import type { NodeEvent } from '../../harness/causes/node-event.ts';
 import type { UnsyncedWrites } from '../../harness/causes/unsynced-writes.ts';
@@ -29,21 +29,24 @@ function describeUnsyncedWrites({ atNs, nodes, count, writes, acknowledged }: Un
   ];
 }
 
-function describeMove(moved: MovedCrash | undefined, direction: 'earlier' | 'later'): readonly string[] {
+function describeMove(window: CrashWindow, direction: 'earlier' | 'later'): readonly string[] {
+  const moved = window[direction];
   if (moved === undefined) return [];
   const distance = `${plural(moved.distance, 'file operation')} ${direction}`;
   if (!moved.passes) return [`The run also fails if the crash comes ${distance}.`];
-  return section(`Confirmed: the run passes if the crash comes ${distance}, after:`, [moved.operation]);
+  const isAmbiguous = window.earlier?.operation === window.later?.operation;
+  const time = isAmbiguous && moved.atNs !== undefined ? ` at ${displayTime(moved.atNs)},` : '';
+  return section(`Confirmed: the run passes if the crash comes ${distance},${time} after:`, [moved.operation]);
 }
 
 function describeCrashWindow(window: CrashWindow): readonly string[] {
-  const { node, fault, atNs, after, before, earlier, later, lastLogs } = window;
+  const { node, fault, atNs, after, before, lastLogs } = window;
   const crash = `${node} ${fault === 'kill' ? 'is killed' : 'loses power'} at ${displayTime(atNs)}`;
   return [
     ...section(`${isConfirmed(window) ? 'Cause: ' : ''}${crash}, directly after:`, [after]),
     ...section('Its next file operation would have been:', before === undefined ? [] : [before]),
-    ...describeMove(earlier, 'earlier'),
-    ...describeMove(later, 'later'),
+    ...describeMove(window, 'earlier'),
+    ...describeMove(window, 'later'),
     ...(isConfirmed(window) ? [] : ['No experiment confirmed that the moment of the crash matters.']),
     ...section(`Before the crash, ${node} logged:`, lastLogs),
   ];
