@@ -41,7 +41,7 @@ export async function replayCommand(run: string, { json, ...options }: GivenOpti
 }
 
 function describe(results: ReplayResults): string {
-  const { lines, sha256, difference, cutShort, versions, builds, code, servers } = results;
+  const { lines, sha256, difference, cutShort, versions, builds, code, servers, violation } = results;
   const [recorded, replaying] = (['recorded', 'replaying'] as const).map((side) =>
     displayText(`ftest ${versions[side]} (build ${builds[side] ?? 'unknown'})`),
   );
@@ -66,6 +66,9 @@ function describe(results: ReplayResults): string {
     notes.push(
       "to get a verdict on the changed code, run the stored run's reproduce command, or replay its schedule file",
     );
+  }
+  if (violation !== undefined) {
+    notes.push(displayText(`the repeated run has a violation: ${violation.checker}: ${violation.reason}`));
   }
   if (difference === null) {
     const extent = cutShort ? ', up to the end of the stored history, which is truncated' : '';

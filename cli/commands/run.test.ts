@@ -76,6 +76,14 @@ describe('a run', () => {
     expect(replayed.code).toBe(0);
   });
 
+  test('names the violation of an identical replay', async () => {
+    const args = 'raft --bug stale-read --nemesis partition --time-limit 20 --seed 2 --no-report --store violated';
+    await ftestHere(args.split(' '), { cwd });
+    const { code, stdout } = await ftestHere(['replay', 'violated/latest'], { cwd });
+    expect(stdout).toMatch(/^identical .*\nthe repeated run has a violation: linearizable: /);
+    expect(code).toBe(0);
+  });
+
   test('reports the first differing line if the stored history was modified', async () => {
     await ftestHere([...short, '--seed', '8', '--quiet', '--no-report', '--store', 'tampered'], { cwd });
     const file = join(cwd, 'tampered/latest/history.jsonl');

@@ -106,7 +106,7 @@ async function replayFile(
     return await withRestartsOfSpec(session, subject.spec, async ({ emit }, spec) => {
       await emit({ type: 'start', spec });
       const reproduction = capabilitiesOf(spec.runtime).deterministic
-        ? await reproduceViolation({ ...subject, spec }, pool, signal)
+        ? await reproduceViolation({ ...subject, spec }, pool, { signal, emit })
         : await repeatFaults(subject, original, { signal, emit }, realRuns);
       const { runs, hits, unknown, violation = null, seed } = reproduction;
       const valid = violation !== null ? false : unknown === runs ? 'unknown' : true;

@@ -5,6 +5,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { realViolationOf } from '../../explore/search/real-job.ts';
+import { type Violation, violationOf } from '../../explore/search/violation.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { withOptions } from '../../harness/options/spec-options.ts';
@@ -45,6 +46,8 @@ export interface Difference {
 export interface ReplayResults {
   /** Whether both histories are the same. */
   readonly identical: boolean;
+  /** The violation of the repeated run, if it had one. */
+  readonly violation?: Violation;
   /** The number of lines in the stored history. */
   readonly lines: number;
   /** SHA-256 (hex) of the stored history, uncompressed. */
@@ -166,8 +169,10 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   session.signal.throwIfAborted();
   const cutShort = run.results === undefined;
   const difference = comparison.difference(cutShort);
+  const violation = violationOf(results, true);
   return {
     identical: difference === null,
+    ...(violation && { violation }),
     lines: stored.length,
     sha256: createHash('sha256').update(history).digest('hex'),
     difference,

@@ -21,6 +21,7 @@ import { perform } from '../runs/perform.ts';
 import type { RunPool } from '../runs/run-pool.ts';
 import { type SeedRunner, searchSeeds } from '../runs/seed-search.ts';
 import type { Subject } from '../spec/parts.ts';
+import { SeedProgress } from './seed-progress.ts';
 
 /** The number of further seeds to try if the original seed passes. */
 const otherSeeds = 100;
@@ -40,15 +41,17 @@ export interface Reproduction {
 export async function reproduceViolation(
   { spec, registry }: Subject,
   pool: RunPool,
-  signal: AbortSignal,
+  { signal, emit }: Pick<Session, 'signal' | 'emit'>,
 ): Promise<Reproduction> {
   const { valid, violation } = await runTwice(spec, registry, signal);
   signal.throwIfAborted();
   if (violation !== undefined) return { runs: 1, unknown: 0, violation, seed: spec.seed };
   const violations = new Map<number, Violation>();
+  const progress = new SeedProgress(valid, otherSeeds, (message) => void emit({ type: 'notice', message }));
   const run = async (seed: number): Promise<Validity> => {
     const outcome = await attempt(spec, () => pool.run({ ...spec, seed }, signal));
     if (outcome.violation !== undefined) violations.set(seed, outcome.violation);
+    if (!signal.aborted) progress.record(outcome.valid);
     return outcome.valid;
   };
   const others = await searchSeeds({
@@ -57,7 +60,7 @@ export async function reproduceViolation(
     keepGoing: false,
     runners: Array<SeedRunner>(availableParallelism()).fill(run),
     signal,
-  });
+  }).finally(() => signal.aborted && progress.report());
   signal.throwIfAborted();
   const seed = others.firstFailure ?? spec.seed;
   const unknown = others.unknownSeeds.length + (valid === 'unknown' ? 1 : 0);
