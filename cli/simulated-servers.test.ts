@@ -65,3 +65,12 @@ test.runIf(canSimulate('etcd'))(
     expect(checkers.recovery.recoveredAfterMs).toBeGreaterThan(30_000);
   },
 );
+
+test.runIf(canSimulate('nats-server'))('NATS is restarted after a full disk has disabled JetStream', async () => {
+  const schedule = join(store, 'full-disk.yaml');
+  writeFileSync(schedule, JSON.stringify({ 'ftest-schedule': 1, faults: ['at 0.2 s enospc n1'] }));
+  const args = 'nats --runtime sim --nodes 3 --time-limit 2 --rate 40 --seed 1 --no-report --json';
+  const { stdout } = await ftest([...args.split(' '), '--schedule', schedule, '--store', store]);
+  expect(readFileSync(join(store, 'latest/nodes/n1.log'), 'utf8')).toContain('ftest restarts n1');
+  expect(JSON.parse(stdout).valid).toBe(true);
+});

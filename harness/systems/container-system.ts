@@ -460,6 +460,11 @@ export interface ContainerSystem extends ThirdPartySystem {
   /** An alternative to `version`. Its first group captures the version from a line of the node's log. */
   readonly versionInLog?: RegExp;
   /**
+   * Matches the log line of a server that keeps running after a disk error, but needs a restart by design. If the node has had a
+   * disk fault, ftest restarts it once its disk is restored, like a node that has exited.
+   */
+  readonly haltedInLog?: RegExp;
+  /**
    * Declares that `status` reports the current term of one Raft group, or of a protocol with the same rules: a node's
    * term never decreases, a leader has synced its term, and a term has at most one leader. Every run then checks these
    * rules. A term of 0 is ignored. Do not set this if the term is that of the last applied entry.

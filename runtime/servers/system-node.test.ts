@@ -13,7 +13,7 @@ beforeAll(() => new Promise<void>((resolve) => server.listen(0, '127.0.0.1', res
 afterAll(() => server.close());
 
 /** Returns a ready node and a record of the later calls to its disk and sandbox. */
-async function servingNode(exitCode = 137) {
+async function servingNode(exitCode = 137, isDamaged = false) {
   const asked: string[] = [];
   let end = (): void => {};
   const sandbox: Partial<Sandbox> = {
@@ -45,7 +45,7 @@ async function servingNode(exitCode = 137) {
   const pod = { host: '127.0.0.1', ports: { 8080: port }, address: '127.0.0.1' } as Partial<Pod> as Pod;
   const { status: _, ...system } = tinyRegister();
   const node = new SystemNode(
-    { ...system, versionInLog: /version (\S+)/ },
+    { ...system, versionInLog: /version (\S+)/, haltedInLog: /frozen/g },
     {
       id: 'n1',
       role: undefined,
@@ -57,7 +57,7 @@ async function servingNode(exitCode = 137) {
       followLogs: async () => {},
     },
     {
-      isDamaged: () => false,
+      isDamaged: () => isDamaged,
       log() {},
       changed() {},
       crashed() {},
@@ -126,4 +126,34 @@ test('a node is not ready while only a forwarder accepts connections for it', as
   };
   const node = new SystemNode({ clientPorts: [9229] }, options, { changed() {} });
   expect([await node.start(), answers]).toEqual([true, []]);
+});
+
+test.each([
+  ['the store is frozen', true, ['kill', 'reread']],
+  ['the store is frozen', false, []],
+  ['a write has failed', true, []],
+])('a restore of the disk after the line "%s", with a disk fault: %s', async (line, isDamaged, restart) => {
+  const { node, asked, byId } = await servingNode(137, isDamaged);
+  node.log(line);
+  await injectIntoNodes({ f: 'restore-disks' }, byId);
+  await injectIntoNodes({ f: 'restore-disks' }, byId);
+  expect(asked).toEqual(['restore-disks', ...restart, 'restore-disks']);
+  expect(node.up).toBe(true);
+});
+
+test('a node that halts just after the restore of its disk is restarted once', async () => {
+  const { node, asked, byId } = await servingNode(137, true);
+  await injectIntoNodes({ f: 'restore-disks' }, byId);
+  node.log('the log is frozen');
+  node.log('the store is frozen');
+  await expect.poll(() => asked.includes('reread') && node.up).toBe(true);
+  expect(asked).toEqual(['restore-disks', 'kill', 'reread']);
+});
+
+test('a halted node that a fault has killed stays down when its disk is restored', async () => {
+  const { node, byId } = await servingNode(137, true);
+  node.log('the store is frozen');
+  await injectIntoNodes({ f: 'kill', nodes }, byId);
+  await injectIntoNodes({ f: 'restore-disks' }, byId);
+  expect(node.up).toBe(false);
 });

@@ -78,7 +78,7 @@ export interface SystemSandbox {
 /** The parts of a target that report a node's state. */
 type StatusCallbacks = Pick<
   ContainerSystem,
-  'clientPorts' | 'clientPortsOf' | 'ready' | 'status' | 'version' | 'versionInLog'
+  'clientPorts' | 'clientPortsOf' | 'ready' | 'status' | 'version' | 'versionInLog' | 'haltedInLog'
 >;
 
 type SystemNodeOptions = NodeOptions &
@@ -115,8 +115,12 @@ export class SystemNode extends PodNode {
   #hasPower = true;
   /** The version that the node will run from its next start. */
   #upgrade: ServerVersion | undefined;
-  /** Whether to restart the node if it crashes, because its disk has been restored. */
+  /** Whether to restart the node if it crashes or halts, because its disk has been restored. */
   #restartsOnCrash = false;
+  /** The latest incarnation that has logged the target's `haltedInLog` after a disk fault. */
+  #halted: Incarnation | undefined;
+  /** Present while a halted incarnation is being killed, which a start must not overtake. */
+  #haltedKill: Promise<unknown> | undefined;
 
   constructor(system: StatusCallbacks, options: SystemNodeOptions, callbacks: ClusterCallbacks) {
     super(options, callbacks);
@@ -151,6 +155,7 @@ export class SystemNode extends PodNode {
   }
 
   override start(waitMs?: number): Promise<boolean> {
+    if (this.#haltedKill !== undefined) return this.#haltedKill.then(() => this.start(waitMs));
     this.#isAwaited &&= waitMs === undefined;
     return this.isRemoved ? Promise.resolve(false) : super.start(waitMs);
   }
@@ -168,7 +173,32 @@ export class SystemNode extends PodNode {
     // Otherwise the torn write would unexpectedly hit the next incarnation.
     if (fault.f === 'torn-write' && !up) return false;
     await this.#options.disk?.inject(fault);
+    if (this.#isRestartDue) await this.#restartHalted();
     return up;
+  }
+
+  get #isRestartDue(): boolean {
+    return this.#restartsOnCrash && this.#halted !== undefined && this.isCurrent(this.#halted) && !this.#retired;
+  }
+
+  async #restartHalted(): Promise<void> {
+    super.log(`ftest restarts ${this.id}, because it has halted after a disk fault`);
+    this.#haltedKill = super.kill().finally(() => {
+      this.#haltedKill = undefined;
+    });
+    await this.#haltedKill;
+    if (!this.#retired) await this.start();
+  }
+
+  #noticeHalt(line: string): void {
+    const { haltedInLog } = this.#system;
+    if (haltedInLog === undefined || !this.callbacks.isDamaged(this) || line.search(haltedInLog) < 0) return;
+    this.#halted = this.incarnation;
+    if (!this.#isRestartDue) return;
+    // The line may follow the restore of the disk. A simulated program is still in the system call that writes it.
+    sleep(0)
+      .then(() => (this.#isRestartDue ? this.#restartHalted() : undefined))
+      .catch((error) => this.callbacks.fail(error));
   }
 
   holdSync(nth: number, held: () => void): void {
@@ -239,6 +269,7 @@ export class SystemNode extends PodNode {
     if (this.#options.hasStatusTrigger) this.#statusIntervals.logged(line);
     this.#logReadiness.logged(line);
     super.log(line);
+    this.#noticeHalt(line);
   }
 
   /** Restarts a crashed node if its plan asks for that. A node with damaged files stays down, to expose the damage. */
