@@ -77,6 +77,7 @@ export const commands = [
   'replaceStream',
   'takeStreamError',
   'isStreamOpen',
+  'streamInode',
   /** A thread, or 0 for the caller. The reply has a `thread_description`. */
   'describeThread',
   /** A thread of a container. The reply has lines for /proc/PID/status. */

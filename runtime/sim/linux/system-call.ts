@@ -148,6 +148,11 @@ export class SystemCall {
     return this.#channel.request('isStreamOpen', [id]).values[0] === 1;
   }
 
+  /** Returns the inode number that programs see for the socket of a stream, which must be open. */
+  streamInode(id: number): number {
+    return this.#channel.request('streamInode', [id]).values[0];
+  }
+
   /** Removes one of the bytes that made the first argument readable. */
   consume(): void {
     this.#channel.send('consume');

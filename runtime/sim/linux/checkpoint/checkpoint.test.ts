@@ -56,6 +56,7 @@ describe.skipIf(!hasPython)('a checkpoint', () => {
       'locks',
       'queues',
       'listeners',
+      'socket_lists',
       'edges',
       'memory',
       'image_pages',

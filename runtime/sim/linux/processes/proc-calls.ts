@@ -5,6 +5,7 @@ import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { ProcPath } from '../../machine/proc/proc-path.ts';
 import { existsSync, readFileSync } from '../checkpoint/taped-files.ts';
 import type { NativeProgram } from '../program.ts';
+import { readSocketList, socketLists } from '../sockets/socket-lists.ts';
 import { failure, type Outcome, type SystemCall } from '../system-call.ts';
 import { withoutImage } from './restored-maps.ts';
 import { processFactsOf } from './thread-info.ts';
@@ -57,6 +58,8 @@ export function handleProcPath(call: SystemCall, program: NativeProgram): Outcom
   if (path.process === '1' && supervisorFiles.has(path.name)) {
     return useSnapshot(path, call, program, supervisorFiles.get(path.name));
   }
+  const list = socketLists.get(path.name);
+  if (list !== undefined) return useSnapshot(path, call, program, readSocketList(list, call, program.kernel));
   if (path.name === 'maps') {
     const maps = withoutImage(
       orUndefined(() => readFileSync(`${realFolderOf(path, call, program)}/maps`, 'utf8')) ?? '',

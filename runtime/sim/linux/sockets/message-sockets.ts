@@ -7,7 +7,7 @@ import { answerQuery, nameServer } from '../../machine/network/name-server.ts';
 import type { NativeProgram } from '../program.ts';
 import { type ErrorName, failure, type Outcome, type SystemCall } from '../system-call.ts';
 import { transcriptOf } from '../transcript.ts';
-import { type Direction, protocols, Socket, socketTypes } from './socket.ts';
+import { type Direction, type Listing, protocols, Socket, socketTypes } from './socket.ts';
 import type { SocketAddress } from './socket-addresses.ts';
 import type { OptionName } from './socket-options.ts';
 
@@ -67,6 +67,11 @@ export class UdpSocket extends MessageSocket {
 
   get remote(): Address | undefined {
     return this.#socket.remote;
+  }
+
+  override get listing(): Listing | undefined {
+    const { local, remote } = this;
+    return local.port === 0 ? undefined : { state: remote === undefined ? 'closed' : 'established', remote };
   }
 
   bind(requested: SocketAddress): number {

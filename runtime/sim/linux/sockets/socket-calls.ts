@@ -24,6 +24,7 @@ import { getOption, setOption } from './socket-option-calls.ts';
 import { TcpSocket } from './tcp-socket.ts';
 
 const typeMask = 0xf;
+const netlinkSockDiag = 4;
 const queueRequests = { input: 0x541b, output: 0x5411 } as const;
 const addressBytesMin: Readonly<Record<number, number>> = { [families.ipv4]: 16, [families.ipv6]: 24 };
 
@@ -51,6 +52,8 @@ function createSocket(call: SystemCall, program: NativeProgram): Outcome {
   if (family === families.unix) return 'proceed';
   if ((flags & ~descriptorFlags.all) !== 0) return failure('EINVAL');
   if (family === families.netlink) {
+    // Programs such as ss fall back to /proc/net.
+    if (protocol === netlinkSockDiag) return failure('EPROTONOSUPPORT');
     if (protocol !== protocols.default)
       return program.reportUnmodelled(call, `the netlink protocol ${protocol}`, 'EPROTONOSUPPORT');
     return call.openStream(new NetlinkSocket(program, family).id, flags, 'forwarded');

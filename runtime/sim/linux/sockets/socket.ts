@@ -8,6 +8,7 @@ import type { NativeProgram } from '../program.ts';
 import type { Outcome, SystemCall } from '../system-call.ts';
 import { encodeAddress, families, int32, type SocketAddress } from './socket-addresses.ts';
 import { type OptionName, socketOptions } from './socket-options.ts';
+import type { TcpState } from './tcp-info.ts';
 
 /** SOCK_NONBLOCK and SOCK_CLOEXEC, which equal the flags of timerfd_create. */
 export const descriptorFlags = { nonblocking: 0o4000, all: 0o2004000 } as const;
@@ -25,6 +26,14 @@ export const isBlocking = (call: SystemCall): boolean => (call.descriptor.flags 
 export function initialValueOf(name: OptionName): Buffer {
   const { initial = 0 } = socketOptions[name];
   return typeof initial === 'number' ? int32(initial) : initial;
+}
+
+/** A socket's entry in /proc/net. Linux uses the states of TCP for UDP too. */
+export interface Listing {
+  readonly state: TcpState;
+  readonly remote: Address | undefined;
+  /** The number of connections that wait for `accept`. */
+  readonly queueLength?: number | undefined;
 }
 
 export abstract class Socket implements Stream {
@@ -54,6 +63,11 @@ export abstract class Socket implements Stream {
   abstract shutDown(direction: Direction, call: SystemCall): Outcome;
   /** Returns and clears the number of the pending error, or 0. */
   protected abstract takeError(call: SystemCall): number;
+
+  /** Undefined if /proc/net does not list the socket. */
+  get listing(): Listing | undefined {
+    return undefined;
+  }
 
   get isIpv6Only(): boolean {
     return this.option('IPV6_V6ONLY') !== 0;

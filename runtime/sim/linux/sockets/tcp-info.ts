@@ -2,7 +2,7 @@
 import { segmentSize } from './socket-options.ts';
 import type { TcpListener } from './tcp-listener.ts';
 
-const stateNumbers = {
+export const stateNumbers = {
   established: 1,
   synSent: 2,
   finWait1: 4,

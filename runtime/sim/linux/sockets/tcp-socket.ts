@@ -15,7 +15,7 @@ import type { Stream } from '../kernel.ts';
 import type { NativeProgram } from '../program.ts';
 import { failure, type Outcome, type SystemCall } from '../system-call.ts';
 import { transcriptOf } from '../transcript.ts';
-import { type Direction, descriptorFlags, isBlocking, protocols, Socket, socketTypes } from './socket.ts';
+import { type Direction, descriptorFlags, isBlocking, type Listing, protocols, Socket, socketTypes } from './socket.ts';
 import { int32, type SocketAddress, writeSized } from './socket-addresses.ts';
 import type { OptionName } from './socket-options.ts';
 import { encodeTcpInfo, type TcpState } from './tcp-info.ts';
@@ -67,6 +67,11 @@ export class TcpSocket extends Socket implements Receiver {
 
   get isListening(): boolean {
     return this.#listener !== undefined;
+  }
+
+  override get listing(): Listing | undefined {
+    if (this.#state === 'closed') return undefined;
+    return { state: this.#state, remote: this.#connection?.end.remote, queueLength: this.#listener?.length };
   }
 
   get #state(): TcpState {

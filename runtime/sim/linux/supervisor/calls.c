@@ -16,8 +16,8 @@ static const int allowed_calls[] = {
   SYS_eventfd, SYS_eventfd2, SYS_signalfd, SYS_signalfd4, SYS_epoll_create, SYS_epoll_create1, SYS_epoll_ctl,
   SYS_inotify_init, SYS_inotify_init1, SYS_inotify_add_watch, SYS_inotify_rm_watch,
   // Files.
-  SYS_pread64, SYS_preadv, SYS_getdents, SYS_getdents64, SYS_readlink,
-  SYS_readlinkat, SYS_getcwd, SYS_chdir, SYS_fchdir, SYS_umask, SYS_fadvise64, SYS_readahead,
+  SYS_pread64, SYS_preadv, SYS_getdents, SYS_getdents64,
+  SYS_getcwd, SYS_chdir, SYS_fchdir, SYS_umask, SYS_fadvise64, SYS_readahead,
   SYS_sync_file_range, SYS_getxattr, SYS_lgetxattr, SYS_fgetxattr, SYS_listxattr, SYS_llistxattr, SYS_flistxattr,
   // Processes and threads.
   SYS_clone, SYS_clone3, SYS_fork, SYS_vfork, SYS_execve, SYS_execveat, SYS_exit_group, SYS_getpid, SYS_getppid,
@@ -164,6 +164,8 @@ static const struct special_case special_cases[] = {
   {SYS_fcntl, 1, ~0U, F_SETOWN, handle_io_signal_request},
   {SYS_fcntl, 1, ~0U, F_SETOWN_EX, handle_io_signal_request},
   {SYS_fcntl, 1, ~0U, F_NOTIFY, handle_io_signal_request},
+  {SYS_readlink, 0, 0, 0, handle_readlink},
+  {SYS_readlinkat, 0, 0, 0, handle_readlink},
   {SYS_mremap, 0, 0, 0, detach_from_image},
   {SYS_madvise, 2, ~0U, MADV_DONTNEED, detach_from_image},
   {SYS_madvise, 2, ~0U, ADVICE_DONTNEED_LOCKED, detach_from_image},

@@ -301,6 +301,9 @@ static bool apply_call_command(struct thread *thread, struct call *call, int cop
     case IS_STREAM_OPEN:
       reply(is_stream_open(first), NULL, 0);
       return false;
+    case STREAM_INODE:
+      reply(stream_inode(first), NULL, 0);
+      return false;
     case DESCRIBE_THREAD:
       reply_with_thread(first == 0 ? thread->id : first);
       return false;

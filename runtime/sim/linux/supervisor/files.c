@@ -53,7 +53,7 @@ static ino_t *seen;
 static size_t count;
 
 /* The kernel numbers pipes, sockets, and memfds across the real machine. They get numbers in the order of first sight. */
-static ino_t visible_inode(ino_t inode) {
+ino_t visible_inode(ino_t inode) {
   for (size_t i = count; i > 0; i--) {
     if (seen[i - 1] == inode) return i;
   }

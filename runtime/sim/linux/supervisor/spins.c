@@ -212,13 +212,14 @@ static uint64_t interrupt_endless_loop(struct thread *thread) {
   return status >> 16 == PTRACE_EVENT_STOP ? locate_loop(thread) : 0;
 }
 
-/* Loads the call that the thread has entered. Returns false if it stops only after a restore, which the schedule must not show. */
+/* Loads the call that the thread has entered. Returns false if the schedule must not show the stop, and then handles the call. */
 static bool enter_call(struct thread *thread) {
   load_registers(thread);
   thread->call = call_in_registers(thread);
-  if (handler_of(&thread->call) != detach_from_image) return true;
-  detach_from_image(thread);
-  return false;
+  handler *handle = handler_of(&thread->call);
+  bool is_hidden = handle == detach_from_image || (handle == handle_readlink && !stops_at_all_paths);
+  if (is_hidden) handle(thread);
+  return !is_hidden;
 }
 
 /* Runs the thread's own code. Returns the wait status of its next stop, GONE, or SPINNING. At a call, it sets `thread->call`. */

@@ -21,6 +21,8 @@ struct stream {
   /* The supervisor's end, or -1 if it is not open. */
   int fd;
   enum stream_state state;
+  /* The real inode number of the program's socket. It is 0 for standard input and output. */
+  ino_t inode;
   /* The process that last used the program's end, and its descriptor. */
   pid_t user;
   int user_fd;
@@ -137,6 +139,9 @@ long open_socket_stream(struct thread *thread, int id, int flags, enum stream_st
   int copy = copy_descriptor(thread, number);
   check(bind(copy, (struct sockaddr *)&address, sizeof address), "name a socket");
   create_stream(id, state);
+  struct stat status;
+  check(fstat(copy, &status), "inspect a socket");
+  streams[id].inode = status.st_ino;
   streams[id].is_accepted = state == CONNECTED;
   note_stream_user(id, thread, number);
   if (state != UNCONNECTED) attach_stream(id, copy, state);
@@ -191,6 +196,11 @@ bool is_stream_open(int id) {
   bool is_open = bind(fd, (struct sockaddr *)&address, sizeof address) < 0;
   close(fd);
   return is_open;
+}
+
+/* Returns the inode number that programs see. The socket must be open. */
+ino_t stream_inode(int id) {
+  return visible_inode(streams[id].inode);
 }
 
 /* Returns 0 if the name of a Unix socket is not that of a stream. */
@@ -355,7 +365,8 @@ void close_stream(int id, int error) {
   close(stream->fd);
   free(stream->unsent);
   bool has_sent_end = stream->shuts_down_when_sent && stream->unsent_length == 0;
-  *stream = (struct stream){.fd = -1, .state = stream->state, .shuts_down_when_sent = has_sent_end, .error = error};
+  *stream = (struct stream){
+    .fd = -1, .state = stream->state, .inode = stream->inode, .shuts_down_when_sent = has_sent_end, .error = error};
 }
 
 /* While a stream is throttled, the supervisor does not read it, so that the program's writes eventually wait. */
@@ -436,5 +447,6 @@ void transfer_streams(void) {
 void resume_streams(void) {
   for (int id = 0; id < stream_capacity; id++) {
     if (streams[id].fd >= 0) update_interest(id, EPOLL_CTL_ADD);
+    if (streams[id].inode != 0) streams[id].inode = restored_inode(streams[id].inode);
   }
 }

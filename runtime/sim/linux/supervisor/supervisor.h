@@ -148,7 +148,8 @@ enum command {
   FOLLOW, INHERIT_TIMES, START, KILL, SIGNAL, PAUSE, SEND, SHUT_DOWN, CLOSE,
   THROTTLE, BYPASS, SET_STREAM_STATE, RUN, SAVE, RESTORE, END,
   READ_MEMORY, WRITE_MEMORY, SET_ARGUMENT, EXECUTE, OPEN_STREAM, CONSUME, ATTACH_STREAM, REPLACE_STREAM,
-  TAKE_STREAM_ERROR, IS_STREAM_OPEN, DESCRIBE_THREAD, DESCRIBE_CREDENTIALS, CHANGE_THREAD_SETTING, RETURN, PROCEED, WAIT
+  TAKE_STREAM_ERROR, IS_STREAM_OPEN, STREAM_INODE, DESCRIBE_THREAD, DESCRIBE_CREDENTIALS, CHANGE_THREAD_SETTING,
+  RETURN, PROCEED, WAIT
 };
 enum event { READY, IDLE, CALL, REPLY, FAILED, HUNG, RECEIVED, ENDED, CONGESTED, EXITED, USED_PATHS, UNMODELLED, SHARED_USE };
 enum stream_state { UNCONNECTED, LISTENING, CONNECTING, CONNECTED, FORWARDED };
@@ -276,6 +277,9 @@ void defer_copies_below(const char *path);
 bool open_without_copy(struct thread *thread, const struct stat *file, int flags);
 void copy_before_write(struct thread *thread);
 
+/* descriptor-links.c */
+handler handle_readlink;
+
 /* descriptors.c */
 /* The descriptor in the first argument of a call. */
 struct descriptor {
@@ -343,6 +347,7 @@ bool is_access_time_stale(const struct stat *status);
 extern bool forwards_file_changes;
 handler handle_stat, handle_pwrite;
 uint64_t private_inode(const struct stat *status);
+ino_t visible_inode(ino_t inode);
 void notice_read(const struct descriptor *descriptor);
 void write_buffers_to_file(struct thread *thread, int copy, const struct stat *status);
 bool is_private_file(const struct stat *status);
@@ -509,6 +514,7 @@ long open_socket_stream(struct thread *thread, int id, int flags, enum stream_st
 long replace_socket_stream(struct thread *thread, int id, int flags, int copy, const void *payload, size_t length);
 void attach_stream(int id, int copy, enum stream_state state);
 bool is_stream_open(int id);
+ino_t stream_inode(int id);
 void resume_streams(void);
 int stream_id_in(const void *name);
 int stream_id_of(int copy);

@@ -139,6 +139,15 @@ def listeners():
     yield [(each.getsockname(), socket.socket(socket.AF_UNIX).connect_ex(name)) for each, name in zip(servers, names)], tcp.accept()[0].recv(9)
 
 
+def socket_lists():
+    seen = socket.create_server(('127.0.0.1', 81))
+    before = open('/proc/net/tcp').read()
+    unseen = socket.create_server(('127.0.0.1', 82))
+    yield
+    links = [os.readlink(f'/proc/self/fd/{each.fileno()}') for each in (seen, unseen)]
+    yield before, links, open('/proc/net/tcp').read()
+
+
 def edges():
     epoll = select.epoll()
     seen, late, early, once = pipes = [os.pipe() for _ in range(4)]
