@@ -66,16 +66,7 @@ ssl-mode=VERIFY_CA
 const groupTlsOptions = ({ caFile, certFile, keyFile }: TlsFiles): string =>
   `;socket.ssl=YES;socket.ssl_ca=${caFile};socket.ssl_cert=${certFile};socket.ssl_key=${keyFile}`;
 
-/**
- * Replaces `ss`, which sees no sockets in the simulator. The state transfer script uses it only to wait for its own listener, and
- * would otherwise delay each rejoin by its timeout of 30 s. Bash reads this file before a script.
- */
-const listenerWait = {
-  path: '/conf/listener-wait.sh',
-  text: `ss() { sleep 0.5; echo ' users:(("socat",pid=1))'; }\n`,
-};
-
-export function plan({ id, address, members, options, tls, programDir, isSimulated }: Placement): ContainerPlan {
+export function plan({ id, address, members, options, tls, programDir }: Placement): ContainerPlan {
   const base = programDir === undefined ? '/usr' : dirname(dirname(programIn(programDir, 'mariadbd')));
   const flags: Readonly<Record<string, string | undefined>> = {
     user: 'root',
@@ -137,11 +128,8 @@ exec ${server} --wsrep-start-position="$position"`;
   return {
     image: image(base),
     entrypoint: ['bash', '-c', script],
-    environment: { TMPDIR: `${volume}/tmp`, ...(isSimulated && { BASH_ENV: listenerWait.path }) },
-    files: {
-      ...(tls && { [tlsConfiguration]: tlsSettings(tls) }),
-      ...(isSimulated && { [listenerWait.path]: listenerWait.text }),
-    },
+    environment: { TMPDIR: `${volume}/tmp` },
+    ...(tls && { files: { [tlsConfiguration]: tlsSettings(tls) } }),
     volumes: [volume],
   };
 }
