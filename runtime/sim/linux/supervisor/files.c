@@ -49,17 +49,20 @@ void notice_read(const struct descriptor *descriptor) {
 /* The device is the one that /proc/self/mountinfo names. */
 enum { PROC_DEVICE = 1, PROC_ROOT_INODE = 1 };
 
+/* netstat ignores a socket whose inode number has only one digit. */
+enum { VISIBLE_INODE_OFFSET = 10 };
+
 static ino_t *seen;
 static size_t count;
 
 /* The kernel numbers pipes, sockets, and memfds across the real machine. They get numbers in the order of first sight. */
 ino_t visible_inode(ino_t inode) {
   for (size_t i = count; i > 0; i--) {
-    if (seen[i - 1] == inode) return i;
+    if (seen[i - 1] == inode) return VISIBLE_INODE_OFFSET + i;
   }
   seen = resize(seen, (count + 1) * sizeof *seen);
   seen[count] = inode;
-  return ++count;
+  return VISIBLE_INODE_OFFSET + ++count;
 }
 
 /*

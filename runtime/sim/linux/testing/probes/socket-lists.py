@@ -26,6 +26,11 @@ def listed(name, *sockets):
 
 
 @probe
+def first_inode_is_long_enough_for_netstat():
+    return inode_of(socket()) >= 10
+
+
+@probe
 def headers():
     return [open(f'/proc/self/net/{name}').readline().strip() for name in ['tcp', 'tcp6', 'udp', 'udp6']]
 
