@@ -460,8 +460,8 @@ export interface ContainerSystem extends ThirdPartySystem {
   /** An alternative to `version`. Its first group captures the version from a line of the node's log. */
   readonly versionInLog?: RegExp;
   /**
-   * Matches the log line of a server that keeps running after a disk error, but needs a restart by design. If the node has had a
-   * disk fault, ftest restarts it once its disk is restored, like a node that has exited.
+   * Matches the log line of a server that keeps running after a disk error, but needs a restart by design. If the node has had
+   * `eio`, `enospc`, or `failed-fsync` since its last start, ftest restarts it once its disk is restored.
    */
   readonly haltedInLog?: RegExp;
   /**

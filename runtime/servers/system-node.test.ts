@@ -13,19 +13,24 @@ beforeAll(() => new Promise<void>((resolve) => server.listen(0, '127.0.0.1', res
 afterAll(() => server.close());
 
 /** Returns a ready node and a record of the later calls to its disk and sandbox. */
-async function servingNode(exitCode = 137, isDamaged = false) {
+async function servingNode(exitCode = 137) {
   const asked: string[] = [];
   let end = (): void => {};
+  const state = { running: false, paused: false, summary: '' };
+  const become = async (change) => void Object.assign(state, change);
   const sandbox: Partial<Sandbox> = {
     create: async () => {},
     attach: async () => ({ write() {}, ended: new Promise<void>((resolve) => (end = resolve)) }),
-    start: async () => {},
+    start: () => become({ running: true }),
+    pause: () => become({ paused: true }),
+    resume: () => become({ paused: false }),
     kill: async () => {
       asked.push('kill');
+      state.running = false;
       end();
     },
     wait: async () => exitCode,
-    state: async () => ({ running: false, paused: false, summary: 'exited' }),
+    state: async () => state,
   };
   const ask = (what: string) => async () => void asked.push(what);
   const disk = {
@@ -57,7 +62,7 @@ async function servingNode(exitCode = 137, isDamaged = false) {
       followLogs: async () => {},
     },
     {
-      isDamaged: () => isDamaged,
+      isDamaged: () => false,
       log() {},
       changed() {},
       crashed() {},
@@ -128,32 +133,46 @@ test('a node is not ready while only a forwarder accepts connections for it', as
   expect([await node.start(), answers]).toEqual([true, []]);
 });
 
+/** Injects the named faults in order, and logs each step that has a space. */
+async function nodeAfter(...steps) {
+  const { node, asked, byId } = await servingNode();
+  for (const step of steps) {
+    if (step.includes(' ')) node.log(step);
+    else await injectIntoNodes({ f: step, nodes }, byId);
+  }
+  return { node, byId, starts: () => asked.filter((call) => call === 'reread').length };
+}
+
 test.each([
-  ['the store is frozen', true, ['kill', 'reread']],
-  ['the store is frozen', false, []],
-  ['a write has failed', true, []],
-])('a restore of the disk after the line "%s", with a disk fault: %s', async (line, isDamaged, restart) => {
-  const { node, asked, byId } = await servingNode(137, isDamaged);
-  node.log(line);
-  await injectIntoNodes({ f: 'restore-disks' }, byId);
-  await injectIntoNodes({ f: 'restore-disks' }, byId);
-  expect(asked).toEqual(['restore-disks', ...restart, 'restore-disks']);
-  expect(node.up).toBe(true);
+  [['eio', 'it is frozen', 'restore-disks', 'restore-disks'], 1],
+  [['eio', 'it is frozen'], 0],
+  [['eio', 'a write has failed', 'restore-disks'], 0],
+  [['slow-disk', 'it is frozen', 'restore-disks'], 0],
+  [['eio', 'it is frozen', 'kill', 'restore-disks'], 0],
+  [['enospc', 'kill', 'start', 'it is frozen', 'restore-disks'], 2],
+  [['eio', 'restore-disks', 'kill', 'start', 'it is frozen', 'restore-disks'], 1],
+  [['eio', 'it is frozen', 'pause', 'restore-disks'], 0],
+  [['eio', 'it is frozen', 'pause', 'restore-disks', 'resume'], 1],
+])('the steps %j start a node %i times', async (steps, count) => {
+  expect((await nodeAfter(...steps)).starts()).toBe(count);
 });
 
 test('a node that halts just after the restore of its disk is restarted once', async () => {
-  const { node, asked, byId } = await servingNode(137, true);
-  await injectIntoNodes({ f: 'restore-disks' }, byId);
-  node.log('the log is frozen');
-  node.log('the store is frozen');
-  await expect.poll(() => asked.includes('reread') && node.up).toBe(true);
-  expect(asked).toEqual(['restore-disks', 'kill', 'reread']);
+  const { node, starts } = await nodeAfter('eio', 'restore-disks', 'the log is frozen', 'the store is frozen');
+  await expect.poll(() => starts() > 0 && node.up).toBe(true);
+  expect(starts()).toBe(1);
 });
 
-test('a halted node that a fault has killed stays down when its disk is restored', async () => {
-  const { node, byId } = await servingNode(137, true);
-  node.log('the store is frozen');
-  await injectIntoNodes({ f: 'kill', nodes }, byId);
-  await injectIntoNodes({ f: 'restore-disks' }, byId);
+test.each([
+  ['kill', nodes, false],
+  ['lose-unfsynced', nodes, false],
+  ['start', [], true],
+])('a %s during the restart of a halted node applies to its next incarnation', async (f, affected, isUp) => {
+  const { node, byId, starts } = await nodeAfter('eio', 'it is frozen');
+  const restored = injectIntoNodes({ f: 'restore-disks' }, byId);
+  await Promise.resolve();
   expect(node.up).toBe(false);
+  expect(await injectIntoNodes({ f, nodes }, byId)).toEqual({ f, nodes: affected });
+  await restored;
+  expect([node.up, starts()]).toEqual([isUp, 1]);
 });

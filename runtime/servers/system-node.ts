@@ -22,6 +22,7 @@ import { type ClusterCallbacks, type Incarnation, type NodeOptions, PodNode } fr
 import type { Sandbox } from '../pods/sandbox.ts';
 import { describeError, withTimeout } from '../with-timeout.ts';
 import { acceptsConnections } from './accepts-connections.ts';
+import { HaltDetector } from './halt-detector.ts';
 import { LogReadiness } from './log-readiness.ts';
 import { ServerVersion } from './server-versions.ts';
 import { StatusIntervals, statusEveryMs } from './status-intervals.ts';
@@ -115,12 +116,11 @@ export class SystemNode extends PodNode {
   #hasPower = true;
   /** The version that the node will run from its next start. */
   #upgrade: ServerVersion | undefined;
-  /** Whether to restart the node if it crashes or halts, because its disk has been restored. */
+  /** Whether to restart the node if it crashes, because its disk has been restored. */
   #restartsOnCrash = false;
-  /** The latest incarnation that has logged the target's `haltedInLog` after a disk fault. */
-  #halted: Incarnation | undefined;
-  /** Present while a halted incarnation is being killed, which a start must not overtake. */
-  #haltedKill: Promise<unknown> | undefined;
+  readonly #halts: HaltDetector;
+  /** Present from the kill of a halted incarnation until the next one runs. */
+  #haltRestart: Promise<unknown> | undefined;
 
   constructor(system: StatusCallbacks, options: SystemNodeOptions, callbacks: ClusterCallbacks) {
     super(options, callbacks);
@@ -140,6 +140,7 @@ export class SystemNode extends PodNode {
     this.versions = [new ServerVersion(id, options.source?.())];
     this.#system = system;
     this.#options = options;
+    this.#halts = new HaltDetector(system.haltedInLog);
     this.#logReadiness = new LogReadiness(options.readyInLog);
     options.disk?.ended
       .then(() => callbacks.fail(new RuntimeFailed(`the disk server for ${options.id} exited`)))
@@ -155,9 +156,18 @@ export class SystemNode extends PodNode {
   }
 
   override start(waitMs?: number): Promise<boolean> {
-    if (this.#haltedKill !== undefined) return this.#haltedKill.then(() => this.start(waitMs));
     this.#isAwaited &&= waitMs === undefined;
-    return this.isRemoved ? Promise.resolve(false) : super.start(waitMs);
+    return this.#afterHaltRestart(() => (this.isRemoved ? Promise.resolve(false) : super.start(waitMs)));
+  }
+
+  override pause(): Promise<boolean> {
+    return this.#afterHaltRestart(() => super.pause());
+  }
+
+  override async resume(): Promise<boolean> {
+    const isResumed = await super.resume();
+    if (this.#halts.needsRestart) await this.#restartIfHalted();
+    return isResumed;
   }
 
   override async killProcess(name: string): Promise<boolean> {
@@ -172,33 +182,28 @@ export class SystemNode extends PodNode {
     const { up } = this;
     // Otherwise the torn write would unexpectedly hit the next incarnation.
     if (fault.f === 'torn-write' && !up) return false;
+    this.#halts.injected(fault);
     await this.#options.disk?.inject(fault);
-    if (this.#isRestartDue) await this.#restartHalted();
+    if (this.#halts.needsRestart) await this.#restartIfHalted();
     return up;
   }
 
-  get #isRestartDue(): boolean {
-    return this.#restartsOnCrash && this.#halted !== undefined && this.isCurrent(this.#halted) && !this.#retired;
+  /** Does not wait until the node is ready. A paused node is restarted only when it resumes. */
+  async #restartIfHalted(): Promise<void> {
+    if (!this.#halts.needsRestart || !this.isRunning || this.#retired || this.isRemoved) return;
+    super.log(`ftest restarts ${this.id}, because it has halted after a disk error`);
+    this.#haltRestart = super
+      .kill()
+      .then(() => !this.#retired && super.start(0))
+      .finally(() => {
+        this.#haltRestart = undefined;
+      });
+    await this.#haltRestart;
   }
 
-  async #restartHalted(): Promise<void> {
-    super.log(`ftest restarts ${this.id}, because it has halted after a disk fault`);
-    this.#haltedKill = super.kill().finally(() => {
-      this.#haltedKill = undefined;
-    });
-    await this.#haltedKill;
-    if (!this.#retired) await this.start();
-  }
-
-  #noticeHalt(line: string): void {
-    const { haltedInLog } = this.#system;
-    if (haltedInLog === undefined || !this.callbacks.isDamaged(this) || line.search(haltedInLog) < 0) return;
-    this.#halted = this.incarnation;
-    if (!this.#isRestartDue) return;
-    // The line may follow the restore of the disk. A simulated program is still in the system call that writes it.
-    sleep(0)
-      .then(() => (this.#isRestartDue ? this.#restartHalted() : undefined))
-      .catch((error) => this.callbacks.fail(error));
+  /** Delays a fault that would otherwise find the node down, and then be undone by the restart. */
+  #afterHaltRestart<Result>(inject: () => Promise<Result>): Promise<Result> {
+    return this.#haltRestart === undefined ? inject() : this.#haltRestart.then(inject);
   }
 
   holdSync(nth: number, held: () => void): void {
@@ -212,12 +217,14 @@ export class SystemNode extends PodNode {
 
   /** Kills the node. If its disk has silently lost data, also fails the power to expose the loss. */
   override kill(): Promise<boolean> {
-    return this.#options.disk?.hasLostWrites === true ? this.#killByPowerFailure() : super.kill();
+    return this.#afterHaltRestart(() =>
+      this.#options.disk?.hasLostWrites === true ? this.#killByPowerFailure() : super.kill(),
+    );
   }
 
   /** Fails the power, even if the node is down, because its disk may still hold unsynced data. */
   async failPower(): Promise<boolean> {
-    await this.#killByPowerFailure();
+    await this.#afterHaltRestart(() => this.#killByPowerFailure());
     return true;
   }
 
@@ -269,7 +276,12 @@ export class SystemNode extends PodNode {
     if (this.#options.hasStatusTrigger) this.#statusIntervals.logged(line);
     this.#logReadiness.logged(line);
     super.log(line);
-    this.#noticeHalt(line);
+    this.#halts.logged(line);
+    if (!this.#halts.needsRestart) return;
+    // The line has followed the restore of the disk. A simulated program is still in the system call that writes it.
+    sleep(0)
+      .then(() => this.#restartIfHalted())
+      .catch((error) => this.callbacks.fail(error));
   }
 
   /** Restarts a crashed node if its plan asks for that. A node with damaged files stays down, to expose the damage. */
@@ -290,6 +302,7 @@ export class SystemNode extends PodNode {
     this.#incarnations++;
     this.#logReadiness = new LogReadiness(this.#logReadiness.pattern);
     this.#restartsOnCrash = false;
+    this.#halts.starting();
     if (this.#upgrade !== undefined) this.versions.push(this.#upgrade);
     this.#upgrade = undefined;
     await this.#options.disk?.reread();

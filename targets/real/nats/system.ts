@@ -56,7 +56,7 @@ export const nats = defineServer({
   // Routes usually outlast a partition, so most of the wait is TCP backoff, which the harness adds.
   recoveryMs: recoveryAfter({ maxElectionTimeout: 9000 }),
   // A stream then stays frozen until a restart: https://docs.nats.io/release-notes/whats_new/whats_new_214
-  haltedInLog: /critical write error|JetStream out of .*resources, will be DISABLED/i,
+  haltedInLog: /critical write error|JetStream out of .*will be DISABLED/i,
   plan,
   version: async (endpoint, signal) =>
     (await getJson<{ version: string }>(endpoint, monitoringPort, '/varz', signal)).version,

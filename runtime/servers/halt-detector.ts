@@ -1,0 +1,41 @@
+/**
+ * Decides from its log whether a node has halted because of a disk error, and may be restarted. An incarnation that has had a
+ * healthy disk throughout is never restarted, because that would hide a bug in its recovery.
+ */
+
+import type { DiskFault } from '../disk/faulty-disk.ts';
+
+const faultsWithErrors: ReadonlySet<DiskFault['f']> = new Set(['eio', 'enospc', 'failed-fsync']);
+
+export class HaltDetector {
+  readonly #pattern: RegExp | undefined;
+  #isDiskFailing = false;
+  /** Whether the disk has been failing at some time during the current incarnation. */
+  #hadFailingDisk = false;
+  #isHalted = false;
+
+  /** @param pattern The target's `haltedInLog`. */
+  constructor(pattern: RegExp | undefined) {
+    this.#pattern = pattern;
+  }
+
+  get needsRestart(): boolean {
+    return this.#isHalted && !this.#isDiskFailing;
+  }
+
+  starting(): void {
+    this.#hadFailingDisk = this.#isDiskFailing;
+    this.#isHalted = false;
+  }
+
+  injected({ f }: DiskFault): void {
+    if (f === 'restore-disks') this.#isDiskFailing = false;
+    if (!faultsWithErrors.has(f)) return;
+    this.#isDiskFailing = true;
+    this.#hadFailingDisk = true;
+  }
+
+  logged(line: string): void {
+    this.#isHalted ||= this.#hadFailingDisk && this.#pattern !== undefined && line.search(this.#pattern) >= 0;
+  }
+}
