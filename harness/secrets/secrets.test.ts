@@ -112,10 +112,10 @@ test.each([
   expect(maskCredentials(text)).toBe(masked);
 });
 
-test('a secret of an upgrade is masked in the schedule too', () => {
-  const faults = ['at 1 s upgrade n1 to password=plum-tree-4711', 'at 2 s kill n1'];
+test.each(['upgrade n1', 'finish-upgrade'])('a secret of %s is masked in the schedule too', (fault) => {
+  const faults = [`at 1 s ${fault} to password=plum-tree-4711`, 'at 2 s kill n1'];
   const masked = maskedSpec({ options: { 'upgrade-to': 'password=plum-tree-4711' }, schedule: { faults } });
-  expect(masked.schedule.faults).toEqual(['at 1 s upgrade n1 to password=***', 'at 2 s kill n1']);
+  expect(masked.schedule.faults).toEqual([`at 1 s ${fault} to password=***`, 'at 2 s kill n1']);
   expect(() => checkUnmasked({ ...masked, options: {} })).toThrow('--schedule');
 });
 

@@ -13,7 +13,7 @@ const freeTextOf = ({ options }: TestSpec): Readonly<Record<string, string>> =>
   Object.fromEntries(Object.entries(options).filter(([name]) => freeTextFlags.includes(name)));
 
 /** An upgrade in a schedule has target options, which a search copies from `--upgrade-to`. */
-const upgradeSettings = / upgrade [^=]* to (.*)/;
+const upgradeSettings = / (?:upgrade [^=]*|finish-upgrade) to (.*)/;
 
 const upgradesOf = ({ schedule }: TestSpec): string =>
   (schedule?.faults ?? []).flatMap((entry) => upgradeSettings.exec(entry)?.[1] ?? []).join(' ');
