@@ -2,7 +2,7 @@
 
 import { groupBy } from '../../checkers/group-by.ts';
 import type { NodeEvent } from '../../harness/causes/node-event.ts';
-import { isStackFrame, logKindOf, messageOf, summaryOfLog } from '../../harness/recording/log-kinds.ts';
+import { isStackFrame, logKindOf, messageOf, summaryOfJsonLog } from '../../harness/recording/log-kinds.ts';
 import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 
 const routineLinesMin = 8;
@@ -12,7 +12,8 @@ export const textLengthMax = 150;
 
 const warning = /\b(?:warn(?:ing)?|wrn|err(?:or)?|fatal|ftl|panic)\b| [WEC] \| /i;
 
-export const logTextOf = ({ text }: ProgramStep): string => shortened(summaryOfLog(text), textLengthMax);
+export const logTextOf = ({ text }: ProgramStep): string =>
+  shortened(summaryOfJsonLog(text) ?? messageOf(text), textLengthMax);
 
 export const logEventOf = (step: ProgramStep): NodeEvent => ({
   node: step.from,

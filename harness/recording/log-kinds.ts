@@ -23,15 +23,19 @@ export const isStackFrame = (line: string): boolean => stackFrame.test(line);
 /** Returns a log line without the parts that every line has. */
 export const messageOf = (line: string): string => jsonMessage.exec(line)?.[1] ?? line.replace(prefix, '');
 
-export const isStructuredLog = (line: string): boolean => line.startsWith('{') && jsonMessage.test(line);
-
-/** Returns the message of a line. A structured line has its values in further fields, so the numbers and the error follow. */
-export function summaryOfLog(line: string): string {
-  const fields = (isStructuredLog(line) && orUndefined(() => Object.entries(JSON.parse(line)))) || [];
+/**
+ * Returns the message of a line in JSON. Such a line has its values in further fields, so the numbers and the error follow.
+ * Returns undefined unless the line has a message at its top level.
+ */
+export function summaryOfJsonLog(line: string): string | undefined {
+  const entry: Record<string, unknown> = (line.startsWith('{') && orUndefined(() => JSON.parse(line))) || {};
+  const message = entry.msg ?? entry.message;
+  if (typeof message !== 'string' || message === '') return undefined;
+  const fields = Object.entries(entry);
   // Parsing has rounded any larger number.
   const numbers = fields.filter(([name, value]) => Number.isSafeInteger(value) && !commonField.test(name));
   const shown = [...numbers.slice(0, numbersMax), ...fields.filter(([name]) => /^err(?:or)?$/.test(name))];
-  return [messageOf(line), ...shown.map(([name, value]) => `${name}=${JSON.stringify(value)}`)].join(' ');
+  return [message, ...shown.map(([name, value]) => `${name}=${JSON.stringify(value)}`)].join(' ');
 }
 
 /**

@@ -110,7 +110,13 @@ test("always shows the file operation at which a server was crashed, but not its
 });
 
 test('shows the message of a long structured line, and all of it in the long trace', () => {
-  const text = JSON.stringify({ level: 'warn', caller: 'a/'.repeat(60), msg: 'cannot send', index: 9, error: 'reset' });
+  const text = JSON.stringify({
+    level: 'warn',
+    body: { message: 'a '.repeat(60) },
+    msg: 'cannot send',
+    index: 9,
+    error: 'reset',
+  });
   const [{ lines }] = eventsOf({ kind: 'log', from: 'n1', text, sentNs: 0 });
   expect(lines(1)).toEqual(['n1 logs: cannot send index=9 error="reset"']);
   expect(lines(50)).toEqual([`n1 logs: ${text}`]);

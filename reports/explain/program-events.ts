@@ -2,7 +2,7 @@
 
 import { firstWhere } from '../../checkers/binary-search.ts';
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
-import { isStructuredLog, summaryOfLog } from '../../harness/recording/log-kinds.ts';
+import { summaryOfJsonLog } from '../../harness/recording/log-kinds.ts';
 import { noteOf, type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 import { isFaultOp } from '../../harness/spec/fault.ts';
 import { shortRequest } from '../../harness/sql/short-sql.ts';
@@ -115,7 +115,7 @@ function subjectOf({ from, to, connection, transaction, op, call, half, isGuesse
 
 /** A structured line has its message after other fields, where truncation would remove it. */
 function logBodyOf(line: string, lengthMax: number): string {
-  const text = line.length > lengthMax && isStructuredLog(line) ? summaryOfLog(line) : line.replace(timestamp, '');
+  const text = (line.length > lengthMax && summaryOfJsonLog(line)) || line.replace(timestamp, '');
   return truncate(shortened(text, Number.POSITIVE_INFINITY), lengthMax);
 }
 
