@@ -98,8 +98,9 @@ ops: [at 0.01 s client 0 read of 0]
 steps: [at 0.02 s deliver n1>n2 renamed]
 `;
     const folder = folderOf('idle', { 'raft-invariants-1.yaml': idle, 'raft-linearizable-1.yaml': idle });
-    const { stdout } = await ftestHere(['replay', folder, '--json'], { cwd, oneCore: true });
+    const { stdout, stderr } = await ftestHere(['replay', folder, '--json'], { cwd, oneCore: true });
     expect(JSON.parse(stdout).findings.map(({ valid }) => valid)).toEqual([true, 'unknown']);
+    expect(stderr).toMatch(/the run with the stored seed is unknown: no .*succeeded/);
   });
 
   test('reports invalid schedules with their locations, and runs the rest', async () => {

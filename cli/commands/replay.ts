@@ -68,7 +68,8 @@ function describe(results: ReplayResults): string {
     );
   }
   if (violation !== undefined) {
-    notes.push(displayText(`the repeated run has a violation: ${violation.checker}: ${violation.reason}`));
+    const outcome = violation.isLimit ? 'hits a known limitation' : 'has a finding';
+    notes.push(displayText(`the repeated run ${outcome}: ${violation.checker}: ${violation.reason}`));
   }
   if (difference === null) {
     const extent = cutShort ? ', up to the end of the stored history, which is truncated' : '';

@@ -80,7 +80,7 @@ describe('a run', () => {
     const args = 'raft --bug stale-read --nemesis partition --time-limit 20 --seed 2 --no-report --store violated';
     await ftestHere(args.split(' '), { cwd });
     const { code, stdout } = await ftestHere(['replay', 'violated/latest'], { cwd });
-    expect(stdout).toMatch(/^identical .*\nthe repeated run has a violation: linearizable: /);
+    expect(stdout).toMatch(/^identical .*\nthe repeated run has a finding: linearizable: /);
     expect(code).toBe(0);
   });
 

@@ -14,6 +14,7 @@ import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { beginsFault } from '../../harness/spec/fault.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import { seedMax, type TestSpec } from '../../harness/spec/spec.ts';
+import { displayText } from '../../history/display.ts';
 import { isSameHit } from '../explore/real-finding.ts';
 import { RealRuns, repeatJob } from '../explore/real-runs.ts';
 import type { Session } from '../progress.ts';
@@ -43,9 +44,11 @@ export async function reproduceViolation(
   pool: RunPool,
   { signal, emit }: Pick<Session, 'signal' | 'emit'>,
 ): Promise<Reproduction> {
-  const { valid, violation } = await runTwice(spec, registry, signal);
+  const { valid, violation, unknownReason } = await runTwice(spec, registry, signal);
   signal.throwIfAborted();
   if (violation !== undefined) return { runs: 1, unknown: 0, violation, seed: spec.seed };
+  if (unknownReason !== undefined)
+    await emit({ type: 'notice', message: displayText(`the run with the stored seed is unknown: ${unknownReason}`) });
   const violations = new Map<number, Violation>();
   const progress = new SeedProgress(valid, otherSeeds, (message) => void emit({ type: 'notice', message }));
   const run = async (seed: number): Promise<Validity> => {
@@ -70,6 +73,7 @@ export async function reproduceViolation(
 interface Attempt {
   readonly valid: Validity;
   readonly violation: Violation | undefined;
+  readonly unknownReason?: string | undefined;
   /** The hash of the history. */
   readonly sha256?: string;
 }
@@ -90,16 +94,27 @@ async function attempt(spec: TestSpec, run: () => Promise<Results>): Promise<Att
   try {
     const results = await run();
     if (results.valid === true && missedTrigger(spec, results))
-      return { valid: 'unknown', violation: undefined, sha256: results.history.sha256 };
+      return {
+        valid: 'unknown',
+        violation: undefined,
+        unknownReason: 'a trigger did not fire',
+        sha256: results.history.sha256,
+      };
     const valid =
       results.valid === 'unknown' && (testsInvariantsOnly(spec, results) || testsStartOnly(spec, results))
         ? true
         : results.valid;
-    return { valid, violation: violationOf(results, true), sha256: results.history.sha256 };
+    const unknownReason = valid === 'unknown' ? unknownReasonOf(results) : undefined;
+    return { valid, violation: violationOf(results, true), unknownReason, sha256: results.history.sha256 };
   } catch (error) {
     if (!isNodeFailure(error)) throw error;
     return { valid: false, violation: { checker: 'nodes', kind: 'threw', reason: error.message, isVisible: false } };
   }
+}
+
+function unknownReasonOf({ checkers }: Results): string | undefined {
+  const verdicts = [checkers.faults, ...Object.values(checkers)];
+  return verdicts.find((verdict) => verdict?.valid === 'unknown')?.reason;
 }
 
 /** A scenario only warns about a fault that never fired. After a change to its statement, that would look like a fix. */
