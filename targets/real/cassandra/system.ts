@@ -49,6 +49,8 @@ export const cassandra = defineServer({
   clientPorts: [nativePort],
   peerPorts: [storagePort],
   recoveryMs: recoveryAfter({ internode_tcp_user_timeout: 30_000 }),
+  // The default commit_failure_policy stops the node's services, but leaves its JVM running.
+  haltedInLog: /Commit disk failure policy is stop/,
   plan,
   async version(endpoint) {
     const { execute, close } = await connect(endpoint);
