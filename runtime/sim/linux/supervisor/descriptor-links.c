@@ -30,7 +30,7 @@ static void read_target(struct thread *thread, int buffer_index, char target[TAR
 static bool replace_inode(char target[TARGET_BYTES]) {
   ino_t inode;
   if (sscanf(target, "socket:[%lu]", &inode) != 1 && sscanf(target, "pipe:[%lu]", &inode) != 1) return false;
-  sprintf(strchr(target, '['), "[%lu]", visible_inode(inode));
+  sprintf(target + strcspn(target, "["), "[%lu]", visible_inode(inode));
   return true;
 }
 
