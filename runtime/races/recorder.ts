@@ -20,6 +20,7 @@ import { valuesOf } from '../../harness/races/values.ts';
 import { Application, decompressed } from '../user-tests/application.ts';
 import type { RequestHandler } from '../user-tests/test-proxy.ts';
 import type { DataWatch } from './data/data-watch.ts';
+import { exclusionOf } from './exclusion.ts';
 import { forward } from './forward.ts';
 import { pollMsMax, watchIdle } from './idle-watch.ts';
 import { deletesAllData, truncates } from './resets.ts';
@@ -142,7 +143,7 @@ export class Recorder {
     this.#hasReset ||= isReset;
     const { body, ...reply } = this.#application.replyOf(request, response);
     const origin = expected && this.#originOf(expected, reply, statements);
-    const exclusion = origin?.deviation ? 'not-replayed' : isReset ? 'reset' : result === 'open' ? 'stream' : undefined;
+    const exclusion = exclusionOf({ origin, isReset, isOpen: result === 'open' });
     const isKept = mayWrite && response !== undefined && response.body.length <= keptBodyBytesMax;
     this.#requests.push({
       position,
