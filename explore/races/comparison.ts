@@ -124,12 +124,17 @@ export class Comparison {
       );
     const mayChangeLate =
       isPatient && (this.#pair.first.job !== undefined || run.hasLateWork || this.#test.background.sites.length > 0);
-    const check = () =>
-      this.#suspectOf(run, order, excused, mayChangeLate ? [{ copies: order.copies, isPatient: true }] : []);
+    const patient = { copies: order.copies, isPatient: true };
+    const check = () => this.#suspectOf(run, order, excused, mayChangeLate ? [patient] : []);
+    const hasNewPlace = ({ places }: Suspect): boolean => places.some((place) => !suspect.places.includes(place));
     let again = await check();
     // Late work may have written values whose variation is not known yet.
-    if (again?.places.some((place) => !suspect.places.includes(place)) && (await this.#serial.learnFrom(again.nearest)))
-      again = await check();
+    if (again && hasNewPlace(again) && (await this.#serial.learnFrom(again.nearest))) again = await check();
+    // A serial run that lacks a late row is nearer than one with other values in that row.
+    if (again && hasNewPlace(again) && mayChangeLate) {
+      const [serialOrder] = this.#check.ordersFor(run).flat();
+      if (await this.#serial.learnFrom(await this.#serial.inOrder(serialOrder!, patient))) again = await check();
+    }
     for (let seed = 0; again !== undefined && seed < orderSeeds && (await this.#differsOnlyInOrder(again)); seed++) {
       await this.#serial.learnFrom(again.nearest, seed);
       again = await check();
