@@ -14,6 +14,7 @@ import { nodeIdsOf } from '../../harness/spec/spec.ts';
 import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
 import { applicationTraceOf } from '../../reports/explain/application-steps.ts';
 import { performUnwatched, type TestedRun } from '../runs/perform.ts';
+import type { ExperimentControls } from './experiment-controls.ts';
 
 /** The number of experiments for one failure. It is lower if each has to boot a large application. */
 const runsMax = { usual: 12, costly: 7 };
@@ -28,7 +29,7 @@ function runsMaxFor({ results: { cost } }: TestedRun): number {
 function hasPassed({ results: { valid, checkers }, history }: TestedRun, failedChecker: string): boolean {
   const { scenario, audit } = checkers;
   const hasEnded = scenario === undefined || [...history.ops()].some(({ value }) => value === 'passed');
-  const isChecked = failedChecker === 'scenario' || checkers[failedChecker]?.valid === true;
+  const isChecked = failedChecker === 'scenario' ? scenario !== undefined : checkers[failedChecker]?.valid === true;
   return valid !== false && hasEnded && isChecked && audit?.valid !== 'unknown';
 }
 
@@ -37,7 +38,7 @@ export async function withCause(
   outcome: TestedRun,
   recorded: readonly ProgramStep[],
   registry: Registry,
-  signal: AbortSignal | undefined,
+  { signal, perform = performUnwatched }: ExperimentControls,
 ): Promise<TestedRun> {
   const { spec, results, history } = outcome;
   const nodeIds = nodeIdsOf(spec);
@@ -56,7 +57,7 @@ export async function withCause(
     };
     const journal = { ...unrecorded, programSteps, announce() {} };
     // The finding stands even if the application cannot cope with an experiment.
-    const run = await performUnwatched({ ...spec, intervention }, registry, journal, signal).catch(() => undefined);
+    const run = await perform({ ...spec, intervention }, registry, journal, signal).catch(() => undefined);
     if (run === undefined || signal?.aborted) return inconclusive;
     return {
       hasPassed: hasPassed(run, violation.checker),

@@ -101,7 +101,7 @@ export class FindingExplainer implements Explainer {
     const withExperiments = isOfApplication
       ? (await import('./application-cause.ts')).withCause
       : (await import('./cluster-cause.ts')).withClusterCause;
-    return withExperiments(traced, steps, registry, signal, notify).catch((error) => {
+    return withExperiments(traced, steps, registry, { signal, notify }).catch((error) => {
       broadcast('warning', `ftest could not look for the cause of the failure: ${error}`);
       return traced;
     });

@@ -12,7 +12,7 @@ const steps = Array.from({ length: 100 }, (_, i) => ({
 }));
 
 /** A node makes a hundred file operations, and a crash after one of those from `first` to `last` is a violation. */
-async function windowOf(crash, first, last) {
+async function windowOf(crash, first, last, changeExperiment = (run) => run) {
   let runs = 0;
   const repeat = async (spec) => {
     const [{ at, fault, trigger }] = entriesOf(spec);
@@ -23,7 +23,8 @@ async function windowOf(crash, first, last) {
     return { steps: made, faults: [{ at: crashNs, fault }], hasFailed, hasPassed: !hasFailed };
   };
   const spec = withScheduleOf(defaultSpec('etcd', 'set', 1, 3), [crash]);
-  return { window: await findCrashWindow(spec, await repeat(spec), repeat), runs };
+  const experiment = async (changed) => changeExperiment(await repeat(changed));
+  return { window: await findCrashWindow(spec, await repeat(spec), experiment), runs };
 }
 
 test.each([`at 1 s kill n1 on io:${nameOf(50)}`, 'at 1.0505 s kill n1'])(
@@ -52,4 +53,56 @@ test('does not blame the last file operation if a crash directly after it passes
   };
   const spec = withScheduleOf(defaultSpec('etcd', 'set', 1, 3), ['at 5 s kill n1']);
   expect(await findCrashWindow(spec, await repeat(spec), repeat)).toBeUndefined();
+});
+
+const triggered = `at 1 s kill n1 on io:${nameOf(50)}`;
+
+test.each([
+  ['does not run', () => undefined],
+  ['is unknown', (run) => ({ ...run, hasPassed: false, hasFailed: false })],
+  ['never fires', (run) => ({ ...run, faults: [] })],
+  ['follows a later step', (run) => ({ ...run, steps, faults: [{ ...run.faults[0], at: run.faults[0].at + 1e6 }] })],
+  ['spares the node', (run) => ({ ...run, faults: [{ ...run.faults[0], fault: { f: 'kill', nodes: ['n2'] } }] })],
+  [
+    "follows another node's step",
+    (run) => ({
+      ...run,
+      steps: run.steps.map((step) => ({ ...step, from: 'n2' })),
+      faults: [{ ...run.faults[0], fault: { f: 'kill', nodes: ['n2'] } }],
+    }),
+  ],
+])('a moved crash proves nothing if it %s', async (_, change) => {
+  const { window } = await windowOf(triggered, 50, 50, change);
+  expect(window).toMatchObject({ after: nameOf(50), earlier: undefined, later: undefined });
+  expect((await windowOf('at 1.0505 s kill n1', 50, 50, change)).window).toBeUndefined();
+});
+
+test('reports the furthest moves if all of them fail', async () => {
+  expect((await windowOf(triggered, 0, 99)).window).toMatchObject({
+    before: nameOf(51),
+    earlier: { distance: 50, passes: false },
+    later: { distance: 49, passes: false },
+  });
+});
+
+test.each(['at 1.0505 s pause n1', 'at 1.0505 s kill n1 n2', 'at 0.5 s kill n1'])(
+  'makes no experiment unless one node crashes after a file operation: %s',
+  async (fault) => {
+    expect(await windowOf(fault, 50, 50)).toEqual({ window: undefined, runs: 1 });
+  },
+);
+
+test('moves a triggered crash no further back than the previous fault, and keeps the length of its outage', async () => {
+  const faults = ['at 1.049 s kill n2', `at 1.05 s kill n1 on io:${nameOf(50)}`, 'at 2 s start n1', 'at 3 s kill n1'];
+  const spec = withScheduleOf(defaultSpec('etcd', 'set', 1, 3), faults);
+  const failing = { steps, faults: entriesOf(spec) };
+  const experiments = [];
+  await findCrashWindow(spec, failing, async (changed) => {
+    const timesMs = entriesOf(changed).map(({ at }) => at / 1e6);
+    experiments.push({ timesMs, longerMs: changed.timeLimitMs - spec.timeLimitMs });
+  });
+  expect(experiments).toEqual([
+    { timesMs: [1049, 2050, 3000, 4000], longerMs: 1000 },
+    { timesMs: [1049, 1049, 2000, 3000], longerMs: 0 },
+  ]);
 });

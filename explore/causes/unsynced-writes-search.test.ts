@@ -65,3 +65,35 @@ test('of two simultaneous power failures, the needed one is named', async () => 
     nodes: ['n1'],
   });
 });
+
+const isControl = ({ timeLimitMs }) => timeLimitMs > spec.timeLimitMs;
+
+test.each([
+  ['comes later', (kill) => ({ ...kill, at: kill.at + 1 })],
+  ['hits another node', (kill) => ({ ...kill, fault: { f: 'kill', nodes: ['n2'] } })],
+  ['never fires', () => []],
+])('no write is blamed if the kill %s, even if the control run fails', async (_, change) => {
+  const repeat = async (changed) => {
+    const run = await needing(2)(changed);
+    return { ...run, faults: run.faults.flatMap((each) => (each.fault.f === 'kill' ? change(each) : each)) };
+  };
+  expect(await findUnsyncedWrites(spec, failing, [], repeat)).toBeUndefined();
+});
+
+test.each([
+  ['is unknown', { hasPassed: false, hasFailed: false }],
+  ['has no verdict', undefined],
+])('no write is blamed if the control run, which delays the recovery, %s', async (_, control) => {
+  let timesMs;
+  const repeat = async (changed) => {
+    timesMs = entriesOf(changed).map(({ at }) => at / 1e6);
+    return isControl(changed) ? control : needing(2)(changed);
+  };
+  expect(await findUnsyncedWrites(spec, failing, [], repeat)).toBeUndefined();
+  expect(timesMs).toEqual([1000, 1500, 2000, 2537, 3037, 3537]);
+});
+
+test('a power failure that has lost nothing is not blamed', async () => {
+  const synced = { ...failing, steps: steps.with(1, { ...steps[1], isLost: false }) };
+  expect(await findUnsyncedWrites(spec, synced, [], needing(2))).toBeUndefined();
+});

@@ -229,8 +229,11 @@ export class RaceCause {
     if (earlier.length === 0) return this.#unconfirmed(held);
     let harmless: HoldPoint | undefined;
     for (const point of earlier) harmless ??= (await withHold(point)).hasPassed ? point : undefined;
-    const passesIfLater = (await withHold({ ...commits.at(-1)!, isResponse: true })).hasPassed;
     const done = stepAt(harmless ?? earlier[0]!)!;
+    const isOneRequest = haveSameSender(done, held);
+    // The crash must follow the write that the evidence names.
+    const last = isOneRequest ? commits.at(-1)! : hold;
+    const passesIfLater = (await withHold({ ...last, isResponse: true })).hasPassed;
     const passesIfEarlier = harmless !== undefined;
     return causeOfInterruption(
       {
@@ -239,7 +242,7 @@ export class RaceCause {
         done,
         missing: held,
         isRetried: true,
-        isOneRequest: haveSameSender(done, held),
+        isOneRequest,
         passesIfEarlier,
         passesIfLater,
         tables: this.#tables,

@@ -9,6 +9,7 @@ import { overlaps } from '../../../harness/races/access.ts';
 import type { JobFault } from '../../../harness/races/jobs.ts';
 import type { RaceForm } from '../../../harness/races/results.ts';
 import type { Suspect } from '../comparison.ts';
+import type { Run } from '../trials.ts';
 
 type Step = ApplicationStep;
 
@@ -58,13 +59,19 @@ function accumulates(first: Step, again: Step, differences: readonly TableDiffer
   );
 }
 
+/** A broken rule is a finding even if the data equals that of the serial run, which may then break the rule too. */
+function failsSerially({ run, nearest, differences }: Suspect): boolean {
+  const names = (nearest as Run).brokenRules?.names ?? [];
+  return differences.length === 0 && names.some((name) => run.brokenRules?.names.includes(name));
+}
+
 /** The serial run is the experiment: it has the same fault, but after the job. */
 export function causeOfJobFault(suspect: Suspect, fault: JobFault): Cause | undefined {
   const { run, places, differences, nearest } = suspect;
   const failing = new Statements(run.steps);
   const held = failing.steps.find(({ kind }) => kind === 'hold');
   const [event, resumption] = failing.steps.filter(({ kind }) => kind === 'crash' || kind === 'fault');
-  if (held === undefined || event === undefined) return undefined;
+  if (held === undefined || event === undefined || failsSerially(suspect)) return undefined;
   const writes = writesOf(failing, suspect);
   const ofOthers = writes.filter(({ request, atMs }) => request === undefined && atMs >= event.atMs);
   const [own, again] = repetitionAmong(
@@ -132,7 +139,7 @@ export function causeOfRepetition(suspect: Suspect, form: RaceForm): Cause | und
   const start = isJob
     ? failing.all.find(({ request }) => request === 1)
     : failing.steps.findLast(({ kind }) => kind === 'request');
-  if (start === undefined) return undefined;
+  if (start === undefined || failsSerially(suspect)) return undefined;
   const writes = writesOf(failing, suspect);
   const [earlier, later] = [
     writes.filter(({ atMs }) => atMs < start.atMs),

@@ -1,0 +1,11 @@
+import type { performUnwatched } from '../runs/perform.ts';
+
+/** The caller's control over the experiments that look for a cause. */
+export interface ExperimentControls {
+  /** Ends the experiments. */
+  readonly signal?: AbortSignal | undefined;
+  /** Receives the progress of those that explain a cluster's finding. */
+  readonly notify?: ((message: string) => void) | undefined;
+  /** Makes one run. Default: `performUnwatched`. */
+  readonly perform?: typeof performUnwatched;
+}
