@@ -1,5 +1,5 @@
 /**
- * `npm run build`: builds dist/.
+ * `npm run build`: builds dist/, unless it is fresh. Remove dist/ to force a build.
  *
  * Programs and the library are bundled, because Node takes longer to load 300 small files than `ftest check` takes to
  * check a short history. Dynamic imports stay lazy. `--programs` builds only the bundles, without types, page scripts,
@@ -14,9 +14,10 @@ import { build } from 'esbuild';
 import { bundleClient, bundlePlayground } from './browser-bundle.js';
 import { buildHashOf } from './build-hash.js';
 import { declareTypes } from './declarations.js';
+import { checkFreshness } from './freshness.js';
 import { billOfMaterials, licencesOf } from './licences.js';
 import { withoutRepeatedImports } from './repeated-imports.js';
-import { packSupervisor, packSupervisorSource, supervisorSources } from './supervisor.js';
+import { compileSupervisor, describeCompiler, packSupervisorSource, supervisorSources } from './supervisor.js';
 import { bundleDocker, dockerPackages, requiredBuiltins } from './third-party.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -259,41 +260,55 @@ async function buildCommonJsEntries() {
   await build({ ...common, stdin: { contents, resolveDir: root }, outfile: 'dist/index.cjs' });
 }
 
-const isProgramsOnly = process.argv.includes('--programs');
-rmSync(dist, { recursive: true, force: true });
-if (!isProgramsOnly) declareTypes(root);
-for (const entryPoints of bundles) await bundle(entryPoints);
-await buildLauncher();
-await buildScript('cli/execute.ts', 'cli/check.cjs', onlyCheck);
-await buildScript('cli/execute.ts', 'cli/run.cjs', onlyRun);
-await buildScript('engine/worker-jobs.ts', 'engine/worker-jobs.cjs', onlyRun);
-await buildScript('engine/simulator/serve.ts', 'engine/simulator.cjs', onlySimulator);
-inputs.push(...(await bundleDocker(root, 'dist/vendor/docker.cjs')));
-await buildAssertions();
-await buildCommonJsEntries();
-const buildHash = buildHashOf(root, [...inputs, 'assert.ts', ...supervisorSources(root)]);
-for (const [path, textOf] of outputs) {
-  mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(path, textOf(buildHash));
+async function buildPrograms() {
+  for (const entryPoints of bundles) await bundle(entryPoints);
+  await buildLauncher();
+  await buildScript('cli/execute.ts', 'cli/check.cjs', onlyCheck);
+  await buildScript('cli/execute.ts', 'cli/run.cjs', onlyRun);
+  await buildScript('engine/worker-jobs.ts', 'engine/worker-jobs.cjs', onlyRun);
+  await buildScript('engine/simulator/serve.ts', 'engine/simulator.cjs', onlySimulator);
+  inputs.push(...(await bundleDocker(root, 'dist/vendor/docker.cjs')));
+  await buildAssertions();
+  await buildCommonJsEntries();
+  const buildHash = buildHashOf(root, [...inputs, 'assert.ts', ...supervisorSources(root)]);
+  for (const [path, textOf] of outputs) {
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, textOf(buildHash));
+  }
+  for (const path of started)
+    if (!existsSync(path)) throw new Error(`${path} is started by path, but is missing from the bundles`);
+  cpSync(join(root, adapters), join(dist, adapters), { recursive: true });
 }
-for (const path of started)
-  if (!existsSync(path)) throw new Error(`${path} is started by path, but is missing from the bundles`);
-if (isProgramsOnly) packSupervisorSource(root, dist);
-else packSupervisor(root, dist);
-cpSync(join(root, adapters), join(dist, adapters), { recursive: true });
-if (isProgramsOnly) process.exit(0);
-cpSync(join(dist, 'assert.d.ts'), join(dist, 'assert.d.cts'));
-mkdirSync(join(dist, 'reports'), { recursive: true });
-for (const [name, { script, style, embedded }] of [
-  ['client', await bundleClient()],
-  ['playground', await bundlePlayground()],
-]) {
-  inputs.push(...embedded);
-  writeFileSync(join(dist, `reports/${name}.js`), script);
-  writeFileSync(join(dist, `reports/${name}.css`), style);
+
+async function buildPageScripts() {
+  mkdirSync(join(dist, 'reports'), { recursive: true });
+  for (const [name, { script, style, embedded }] of [
+    ['client', await bundleClient()],
+    ['playground', await bundlePlayground()],
+  ]) {
+    inputs.push(...embedded);
+    writeFileSync(join(dist, `reports/${name}.js`), script);
+    writeFileSync(join(dist, `reports/${name}.css`), style);
+  }
 }
-cpSync(join(root, 'cli/templates'), join(dist, 'cli/templates'), { recursive: true });
-for (const name of ['main.js', 'main.cjs']) chmodSync(join(dist, 'cli', name), 0o755);
-writeFileSync(join(dist, 'bundled-packages.cdx.json'), billOfMaterials(root, inputs));
-// Written last, because prepare.js takes it as the sign of a complete build.
-writeFileSync(join(dist, 'THIRD-PARTY-LICENCES.txt'), licencesOf(root, inputs));
+
+async function buildPackage() {
+  await Promise.all([compileSupervisor(root, dist), declareTypes(root), buildPrograms().then(buildPageScripts)]);
+  cpSync(join(dist, 'assert.d.ts'), join(dist, 'assert.d.cts'));
+  cpSync(join(root, 'cli/templates'), join(dist, 'cli/templates'), { recursive: true });
+  for (const name of ['main.js', 'main.cjs']) chmodSync(join(dist, 'cli', name), 0o755);
+  writeFileSync(join(dist, 'bundled-packages.cdx.json'), billOfMaterials(root, inputs));
+  writeFileSync(join(dist, 'THIRD-PARTY-LICENCES.txt'), licencesOf(root, inputs));
+}
+
+const { isFresh, markFresh } = checkFreshness(root, describeCompiler());
+if (!isFresh) {
+  rmSync(dist, { recursive: true, force: true });
+  packSupervisorSource(root, dist);
+  if (process.argv.includes('--programs')) {
+    await buildPrograms();
+  } else {
+    await buildPackage();
+    markFresh();
+  }
+}

@@ -1,14 +1,15 @@
 /** Writes the type declarations of the package's entry points. `npm run types` checks the source. */
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-export function declareTypes(root) {
+export async function declareTypes(root) {
   const all = mkdtempSync(join(tmpdir(), 'ftest-types-'));
   try {
     const args = [join(root, 'node_modules/typescript/bin/tsc'), '-p', 'tsconfig.build.json', '--outDir', all];
-    const { status } = spawnSync(process.execPath, args, { cwd: root, stdio: 'inherit' });
+    const [status] = await once(spawn(process.execPath, args, { cwd: root, stdio: 'inherit' }), 'exit');
     if (status !== 0) throw new Error('the type declarations could not be written');
     // The compiler declares every file that the code imports, but the public types need far fewer.
     const { files } = JSON.parse(readFileSync(join(root, 'tsconfig.build.json'), 'utf8'));

@@ -1,9 +1,11 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../cli/testing/ftest.ts';
 import { buildHashOf } from './build-hash.js';
+import { checkFreshness } from './freshness.js';
 import { billOfMaterials, licencesOf } from './licences.js';
+import { compileSupervisor, packSupervisorSource } from './supervisor.js';
 
 const base = temporaryFolder();
 
@@ -29,6 +31,50 @@ test('the build hash depends on the shipped code, but not on the machine or the 
   expect(hashOf({ 'a.ts': '2\n', ...pad('1.0.0') })).not.toBe(hash);
   expect(hashOf({ 'a.ts': '1\n', ...pad('1.0.1') })).not.toBe(hash);
 });
+
+test.each([
+  ['cli/main.ts', false],
+  ['reports/store/store.ts', false],
+  ['cli/templates/node/node.test.ts', false],
+  ['node_modules/.package-lock.json', false],
+  ['cli/main.test.ts', true],
+  ['docs/install.md', true],
+  ['store/latest/test.json', true],
+])('after a change of %s, the build is fresh: %s', (file, isFresh) => {
+  const [root] = project({ [file]: 'old' });
+  checkFreshness(root, 'gcc').markFresh();
+  writeFileSync(join(root, file), 'new');
+  expect(checkFreshness(root, 'gcc').isFresh).toBe(isFresh);
+});
+
+test('a build is stale until it is complete, with another compiler, and after a file is renamed', () => {
+  const [root] = project({ 'a.ts': '' });
+  const { isFresh, markFresh } = checkFreshness(root, 'gcc');
+  expect(isFresh).toBe(false);
+  markFresh();
+  expect(checkFreshness(root, 'gcc').isFresh).toBe(true);
+  expect(checkFreshness(root, 'clang').isFresh).toBe(false);
+  renameSync(join(root, 'a.ts'), join(root, 'b.ts'));
+  expect(checkFreshness(root, 'gcc').isFresh).toBe(false);
+});
+
+test.runIf(process.platform === 'linux')(
+  'the supervisor is compiled again only if its source has changed',
+  async () => {
+    const folder = 'runtime/sim/linux/supervisor';
+    const [root] = project({ [`${folder}/build.sh`]: 'cat /proc/sys/kernel/random/uuid > "$1"' });
+    const build = async (source) => {
+      const dist = mkdtempSync(join(root, 'dist-'));
+      writeFileSync(join(root, folder, 'main.c'), source);
+      packSupervisorSource(root, dist);
+      await compileSupervisor(root, dist);
+      return readFileSync(join(dist, `${folder}-linux-${process.arch}`), 'utf8');
+    };
+    const first = await build('old');
+    expect(await build('old')).toBe(first);
+    expect(await build('new')).not.toBe(first);
+  },
+);
 
 test('a bundled package needs a licence file', () => {
   expect(() => licencesOf(...project(pad('1.0.0')))).toThrow('pad is bundled, but has no licence file');

@@ -1,22 +1,30 @@
 /** Packs the supervisor. If a package lacks the executable for a processor, ftest compiles the source on first use. */
-import { spawnSync } from 'node:child_process';
-import { cpSync, readdirSync, rmSync } from 'node:fs';
+import { execFile, spawnSync } from 'node:child_process';
+import { cpSync, existsSync, mkdirSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { digestOf } from './freshness.js';
 
 const folder = 'runtime/sim/linux/supervisor';
+
+/** Has an executable for each combination of sources and compiler. */
+const cacheFolder = 'node_modules/.cache/ftest-supervisor';
+
+/** The executable is linked statically, so that it runs on any distribution. */
+const flags = ['-static', '-s'];
 
 /** Debian's name for the cross compiler of each value of `process.arch`. */
 const crossCompilers = { x64: 'x86_64-linux-gnu-gcc', arm64: 'aarch64-linux-gnu-gcc' };
 
-const executableOf = (dist, processor) => join(dist, `${folder}-linux-${processor}`);
-
 const isNative = (processor) => process.platform === 'linux' && process.arch === processor;
 
-/** The executable is linked statically, so that it runs on any distribution. Returns whether the compiler succeeded. */
-function compile(dist, processor) {
-  const args = [join(dist, folder, 'build.sh'), executableOf(dist, processor), '-static', '-s'];
-  const env = isNative(processor) ? process.env : { ...process.env, CC: crossCompilers[processor] };
-  return spawnSync('sh', args, { env }).status === 0;
+const compilerFor = (processor) => (isNative(processor) ? process.env.CC || 'cc' : crossCompilers[processor]);
+
+/** Returns a text that changes if the compiler for a processor is installed, replaced, or updated. */
+export function describeCompiler(processor = process.arch) {
+  const compiler = compilerFor(processor);
+  const { stdout: version } = spawnSync(`${compiler} --version`, { shell: true, encoding: 'utf8' });
+  return JSON.stringify([process.platform, processor, compiler, version, flags]);
 }
 
 export const supervisorSources = (root) =>
@@ -24,22 +32,39 @@ export const supervisorSources = (root) =>
     .filter((name) => name.includes('.'))
     .map((name) => `${folder}/${name}`);
 
+/** Adds an executable to the sources in `dist`. Resolves with whether the compiler succeeded. */
+async function addExecutable(root, dist, processor) {
+  const cached = join(root, cacheFolder, digestOf(dist, supervisorSources(dist), describeCompiler(processor)));
+  if (!existsSync(cached)) {
+    const partial = `${cached}.${process.pid}`;
+    const env = { ...process.env, CC: compilerFor(processor) };
+    mkdirSync(join(root, cacheFolder), { recursive: true });
+    try {
+      await promisify(execFile)('sh', [join(dist, folder, 'build.sh'), partial, ...flags], { env });
+    } catch {
+      return false;
+    }
+    renameSync(partial, cached);
+  }
+  cpSync(cached, join(dist, `${folder}-linux-${processor}`));
+  return true;
+}
+
 export function packSupervisorSource(root, dist) {
-  rmSync(join(dist, folder), { recursive: true, force: true });
   cpSync(join(root, folder), join(dist, folder), { recursive: true });
 }
 
-/** Adds the supervisor's source, and on Linux the executable for this machine. */
-export function packSupervisor(root, dist) {
-  packSupervisorSource(root, dist);
-  for (const processor of Object.keys(crossCompilers)) {
-    rmSync(executableOf(dist, processor), { force: true });
-    if (isNative(processor)) compile(dist, processor);
-  }
+/** On Linux, adds the executable for this machine to a build. */
+export async function compileSupervisor(root, dist) {
+  const processor = Object.keys(crossCompilers).find(isNative);
+  if (processor !== undefined) await addExecutable(root, dist, processor);
 }
 
-/** Adds the executables for other machines to a build. Returns the cross compilers that are missing or have failed. */
-export const crossCompileSupervisor = (dist) =>
-  Object.entries(crossCompilers).flatMap(([processor, compiler]) =>
-    isNative(processor) || compile(dist, processor) ? [] : [compiler],
-  );
+/** Adds the executables for other machines to a build. Resolves with the cross compilers that are missing or have failed. */
+export async function crossCompileSupervisor(root, dist) {
+  const failed = [];
+  for (const [processor, compiler] of Object.entries(crossCompilers)) {
+    if (!isNative(processor) && !(await addExecutable(root, dist, processor))) failed.push(compiler);
+  }
+  return failed;
+}

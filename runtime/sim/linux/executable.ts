@@ -10,7 +10,12 @@ import { cacheFolder } from '../../../harness/support/cache-folder.ts';
 import { isSupervisorPlatform } from '../../../harness/systems/native-platform.ts';
 
 const sources = fileURLToPath(new URL('supervisor', import.meta.url));
-const prebuilt = `${sources}-linux-${process.arch}`;
+
+/** The sources of the prebuilt executable. They can be older if this module runs from its own source, as in tests. */
+const packedSources = import.meta.url.endsWith('.ts')
+  ? join(sources, '../../../../dist/runtime/sim/linux/supervisor')
+  : sources;
+const prebuilt = `${packedSources}-linux-${process.arch}`;
 
 let executable: string | undefined;
 
@@ -18,14 +23,18 @@ let executable: string | undefined;
 export function supervisorExecutable(): string {
   if (executable !== undefined) return executable;
   if (!isSupervisorPlatform()) throw SpecError.unavailable(describeUnsupportedPlatform());
-  // Containers for both processors may share one home folder.
-  const hash = createHash('sha256').update(process.arch);
-  const names = readdirSync(sources, { recursive: true, encoding: 'utf8' }).filter((name) => name.includes('.'));
-  for (const name of names.sort()) hash.update(readFileSync(join(sources, name)));
-  const cached = join(cacheFolder('supervisor'), hash.digest('hex').slice(0, 32));
+  const cached = join(cacheFolder('supervisor'), digestOf(sources));
   if (!existsSync(cached)) install(cached);
   executable = cached;
   return cached;
+}
+
+function digestOf(folder: string): string {
+  // Containers for both processors may share one home folder.
+  const hash = createHash('sha256').update(process.arch);
+  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => name.includes('.'));
+  for (const name of names.sort()) hash.update(readFileSync(join(folder, name)));
+  return hash.digest('hex').slice(0, 32);
 }
 
 function describeUnsupportedPlatform(): string {
@@ -43,7 +52,7 @@ function describeUnsupportedPlatform(): string {
 function install(path: string): void {
   const partial = `${path}.${randomUUID()}`;
   mkdirSync(cacheFolder('supervisor'), { recursive: true, mode: 0o700 });
-  if (existsSync(prebuilt)) copyFileSync(prebuilt, partial);
+  if (existsSync(prebuilt) && digestOf(packedSources) === digestOf(sources)) copyFileSync(prebuilt, partial);
   else compile(partial);
   chmodSync(partial, 0o700);
   renameSync(partial, path);
