@@ -5,6 +5,7 @@
  */
 import { randomInt } from 'node:crypto';
 import fc from 'fast-check';
+import { chooseSample, currentSample, describeCase } from './samples.js';
 
 /** Tests divide this by up to 4 without rounding, and fast-check never ends a fractional number of runs. */
 const defaultRuns = 120;
@@ -23,12 +24,14 @@ export function seeds(byDefault: number): readonly number[] {
   return Array.from({ length: Math.ceil((byDefault * numRuns) / defaultRuns) }, (_, i) => firstSeed + i);
 }
 
-/** Returns an evenly spaced sample of the items, and says so. Its size scales with FTEST_NUM_RUNS. */
+/** Returns an evenly spaced sample of the items, and prints it. It rotates by commit, and its size scales with FTEST_NUM_RUNS. */
 export function sampled<Item>(items: readonly Item[], byDefault: number): readonly Item[] {
-  const stride = Math.max(1, Math.floor((items.length * defaultRuns) / (byDefault * numRuns)));
-  const sample = items.filter((_, i) => i % stride === 0);
-  if (stride > 1) console.log(`testing ${sample.length} of ${items.length} cases; \`npm run fuzz\` tests all`);
-  return sample;
+  const indexes = chooseSample(items.length, (byDefault * numRuns) / defaultRuns, currentSample());
+  if (indexes.length < items.length) {
+    const names = indexes.map((index) => describeCase(items[index], index)).join('; ');
+    console.log(`FTEST_SAMPLE=${currentSample()} selects ${indexes.length} of ${items.length} cases: ${names}`);
+  }
+  return indexes.map((index) => items[index] as Item);
 }
 
 /** Returns the size of a large case, which is `full` only in `npm run fuzz`. */

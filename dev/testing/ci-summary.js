@@ -1,10 +1,11 @@
 /**
- * `node dev/testing/ci-summary.js REPORT…`: summarizes Vitest's JSON reports of all tests. Exits with 1 if a test failed, if
- * one was skipped that .ci/expected-skips.txt does not list, or if an entry of that list matches no test.
+ * `node dev/testing/ci-summary.js REPORT…`: summarizes Vitest's JSON reports of all tests, with the slowest files. Exits with 1
+ * if a test failed, if one was skipped that .ci/expected-skips.txt does not list, or if an entry of that list matches no test.
  */
 import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { currentSample } from './samples.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -28,9 +29,20 @@ export function summarize(files, expectedSkips) {
   return { problems, passed: passed.length, failed: failed.length, skipped: skipped.length };
 }
 
+/** Returns a line for each of the slowest files. A time runs from the start of the file's first test to the end of its last. */
+export function slowestFiles(files, count) {
+  return files
+    .map(({ name, startTime, endTime }) => ({ path: relative(root, name), seconds: (endTime - startTime) / 1000 }))
+    .sort((a, b) => b.seconds - a.seconds)
+    .slice(0, count)
+    .map(({ path, seconds }) => `${seconds.toFixed(0).padStart(5)} s  ${path}`);
+}
+
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const files = process.argv.slice(2).flatMap((report) => JSON.parse(readFileSync(report, 'utf8')).testResults);
   const { problems, passed, failed, skipped } = summarize(files, readFileSync(`${root}.ci/expected-skips.txt`, 'utf8'));
+  console.log(['The slowest files, which ran beside others:', ...slowestFiles(files, 25)].join('\n'));
+  console.log(`\nTo test the same sampled cases again, set FTEST_SAMPLE=${currentSample()}.`);
   console.log([...problems, `ftest: ${passed} passed, ${failed} failed, ${skipped} skipped`].join('\n'));
   process.exitCode = problems.length === 0 ? 0 : 1;
 }

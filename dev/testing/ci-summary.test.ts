@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { summarize } from './ci-summary.js';
+import { slowestFiles, summarize } from './ci-summary.js';
 
 const name = fileURLToPath(new URL('../../a.test.ts', import.meta.url));
 const report = (statuses) => [
@@ -32,4 +32,13 @@ test('a failure, any other skip, and an outdated entry are problems', () => {
     'UNEXPECTED SKIP a.test.ts: three',
     'NO SUCH TEST a.test.ts: tw',
   ]);
+});
+
+test('the slowest files come first', () => {
+  const files = [9, 120, 30].map((seconds) => ({
+    name: name.replace('a.test', `${seconds}.test`),
+    startTime: 5000,
+    endTime: 5000 + seconds * 1000,
+  }));
+  expect(slowestFiles(files, 2)).toEqual(['  120 s  120.test.ts', '   30 s  30.test.ts']);
 });
