@@ -35,6 +35,16 @@ describe('a request without an effect', () => {
     expect(results.findings[0].details).toContainEqual(hiddenRefusalNote);
   });
 
+  test('has no such excuse if it is the retry after a crash', async () => {
+    const signUp = post('/users', function* ({ hasCrashed }) {
+      yield* write('users', hasCrashed ? 0 : 1);
+      if (hasCrashed) return formAgain;
+      yield* write('teams', 1);
+      return redirect;
+    });
+    expect(outcomeOf(await search({ requests: [signUp] }), 'crash')).toBe('crash in teams.value, users.value');
+  });
+
   test('has no such excuse if it leaves other data', async () => {
     const deposit = post('/deposits', function* () {
       yield* insert('receipts');
@@ -130,6 +140,23 @@ describe('sessions', () => {
     });
     expectNoGap('spare-sessions', results);
     expect(outcomeOf(results, 'crash')).toBe(`crash in ${sessions}, orphans`);
+  });
+
+  test('a spare one is a finding between different requests', async () => {
+    function* handle(context) {
+      if ((yield* count(sessions)) === 0) yield* startSession(context);
+    }
+    const requests = [post('/login', handle, { issues: 'reply cookie sessionid' }), post('/invitations', handle)];
+    const results = await search({ requests });
+    expect([outcomeOf(results), outcomeOf(results, 'pair')]).toEqual(['passed', `state in ${sessions}`]);
+  });
+
+  test('a spare one is a finding if a second log-in otherwise replaces the first', async () => {
+    const results = await searchLogIn(function* (context) {
+      if ((yield* count(sessions)) === 0) yield* startSession(context);
+      else yield statement('update', sessions);
+    });
+    expect(outcomeOf(results)).toBe(`state in ${sessions}`);
   });
 
   test('their content is compared', async () => {

@@ -222,6 +222,28 @@ test('a task may be enqueued twice only if its effects are compared instead', as
   expect(outcomeOf(unseen)).toBe('state in cache celery');
 });
 
+test('a job that overtakes its request is a finding if it then leaves other data', async () => {
+  async function outcomeWith(handle) {
+    function* enqueueEarly() {
+      yield* enqueue('ship');
+      yield* write('carts', 1);
+    }
+    const polled = scheduling('constant', () => count('plans'));
+    return outcomeOf(await search({ requests: [post('/orders', enqueueEarly, { job: { handle } }), polled] }), 'job');
+  }
+  function* shipCart() {
+    yield* write('parcels', yield* read('carts'));
+  }
+  expect(await outcomeWith(shipCart)).toBe('state in parcels.value');
+  expect(await outcomeWith(markShipped)).toBe('passed');
+});
+
+test('a race of two jobs is a finding unless later work repairs it', async () => {
+  const racy = { requests: [order(racyDeposit.handle)] };
+  expect(jobPairsOf(await search(racy))).toContain('twice finding');
+  expect(jobPairsOf(await search({ ...racy, lateWork: () => write('accounts', 99) }))).toContain('twice passed');
+});
+
 describe('a scheduled job on two nodes', () => {
   function searchWith(effect) {
     function* handle() {

@@ -63,6 +63,7 @@ export class ScriptedExperiment {
     if (script.type === 'serial') this.#inOrder(script);
     else if (script.type === 'restart') this.#restart();
     else if (script.type === 'race') this.#race(script.first, script.holds);
+    else if (script.type === 'job') this.#besideJob(script.holds[0]);
     else if (script.type === 'lost-response') this.#loseResponses(script.holds);
     else if (script.type === 'crash' && fault === undefined) this.#crashAndRetry(script.holds[0]);
     else if (script.type === 'crash' || script.type === 'pause') this.#interruptJob(script.holds[0]);
@@ -83,6 +84,13 @@ export class ScriptedExperiment {
     this.#hold(second, secondHold);
     this.#replies[firstIndex] = first.finish();
     this.#replies[1 - firstIndex] = second.finish();
+  }
+
+  #besideJob(hold: HoldPoint | undefined): void {
+    const request = this.#start(0);
+    this.#hold(request, hold);
+    this.#runPendingJobs();
+    this.#replies[0] = request.finish();
   }
 
   #loseResponses(holds: readonly HoldPoint[]): void {
