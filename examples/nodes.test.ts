@@ -39,11 +39,8 @@ const programs = [
   ['raft.py', 'python3', 1],
 ] as const;
 
-test.each(sampled(programs, 2))('%s, which needs %s, exits with %i', async (file, language, expected) => {
-  if (!isHere(language)) {
-    console.warn(`Skipping ${file}: ${language} is not on the PATH.`);
-    return;
-  }
+test.for(sampled(programs, 2))('%s, which needs %s, exits with %i', async ([file, language, expected], { skip }) => {
+  skip(!isHere(language), `${language} is not on the PATH`);
   const lines = linesOf(file);
   for (const [program, ...args] of lines.slice(0, -1)) execFileSync(program!, args, { cwd: folder });
   const [, , ...words] = lines.at(-1)!;

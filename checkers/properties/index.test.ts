@@ -22,12 +22,13 @@ describe.each(properties.map(({ name, checker }) => [name, checker({})] as const
       };
       for (const [what, ops] of Object.entries(histories)) {
         const verdict = checker.check(History.from(ops));
-        expect(verdict, what).toMatchObject({ valid: 'unknown', reason: expect.stringMatching(/./) });
+        expect(verdict, what).toMatchObject({ valid: 'unknown', reason: expect.stringMatching(/\w+ \w+/) });
       }
     });
 
-    test('is unknown for unsupported ops and does not throw', () => {
-      if (name === 'availability' || name === 'perf') return;
+    const supportsAnyOp = name === 'availability' || name === 'perf';
+
+    test.skipIf(supportsAnyOp)('is unknown for unsupported ops and does not throw', () => {
       for (const value of [null, 7, 'a', [], [1], [[1, 2]], { a: 1 }, [[['w', 1, 2]]]] as Value[]) {
         const verdict = checker.check(History.from([line(0, 'invoke', 'fly', value), line(0, 'ok', 'fly', value)]));
         // The bank checker ignores ops other than reads.

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { sampled } from '../../dev/testing/cases.ts';
+import { casesIf } from '../../dev/testing/outside.ts';
 import { expectValid } from '../../dev/testing/verdicts.ts';
 import { sequence } from '../../harness/generators/combinators.ts';
 import type { Runtime } from '../../harness/run/interfaces.ts';
@@ -50,11 +51,8 @@ const subjects = [
     missing: whyNoDocker,
   },
 ] as const;
-/** The first available runtime, or all of them in `npm run fuzz`. */
-const present = sampled(
-  subjects.filter(({ missing }) => missing === undefined),
-  1,
-);
+const available = subjects.filter(({ missing }) => missing === undefined);
+const present = casesIf(available.length > 0, 'a third-party system', () => sampled(available, 1));
 
 describe.each(present)('a third-party system in the $name runtime', ({ name, open, left }) => {
   let proxyProgram: Bundle;

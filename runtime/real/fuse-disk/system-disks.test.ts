@@ -1,6 +1,7 @@
 /** Tests disk faults on third-party systems, in containers and in namespaces. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { sampled } from '../../../dev/testing/cases.ts';
+import { casesIf } from '../../../dev/testing/outside.ts';
 import { expectValid } from '../../../dev/testing/verdicts.ts';
 import type { Runtime } from '../../../harness/run/interfaces.ts';
 import { type Bundle, bundle } from '../../testing/bundle.ts';
@@ -16,11 +17,8 @@ const subjects = [
   { name: 'namespace', open: namespaceRuntime, missing: missingNamespacePrerequisite() },
   { name: 'docker', open: dockerRuntime, missing: whyNoDocker },
 ] as const;
-/** The first available runtime, or all of them in `npm run fuzz`. */
-const present = sampled(
-  subjects.filter(({ missing }) => missing === undefined && missingDiskPrerequisite() === undefined),
-  1,
-);
+const available = subjects.filter(({ missing }) => missing === undefined && missingDiskPrerequisite() === undefined);
+const present = casesIf(available.length > 0, 'a third-party system', () => sampled(available, 1));
 
 describe.each(present)('a third-party system in the $name runtime', ({ name, open }) => {
   let diskProgram: Bundle;

@@ -177,4 +177,9 @@ const situations: readonly Situation[] = [
   },
 ];
 
-testBugScenarios({ bugs, situations, open: (options) => new Cluster(options), source: /./ });
+testBugScenarios({
+  bugs,
+  situations,
+  open: (options) => new Cluster(options),
+  source: /^MIT 6\.5840, lab |^[A-Z][\w, ]+ \d{4} \(/,
+});
