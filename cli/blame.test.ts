@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { isThorough } from '../dev/testing/cases.ts';
+import { sampled } from '../dev/testing/cases.ts';
 import { mentioning } from '../dev/testing/error-with.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
@@ -48,19 +48,21 @@ writeFileSync(
 const lineOf = (text: string) => `ftest.config.mjs:${config.split('\n').findIndex((line) => line.includes(text)) + 1}`;
 const ftest = (command: string) => ftestHere([...command.split(' '), '--seed', '1'], { cwd, oneCore: true });
 
+const brokenParts = [
+  ['good --nemesis typo', 'the nemesis typo', "'typo'"],
+  ['good --workload bad-op', 'op of the workload bad-op', "'bad-op'"],
+  ['good --workload bad-final', 'finalReads of the workload bad-final', "'bad-final'"],
+  ['bad-invariant', 'the invariant sum', "'bad-invariant'"],
+];
+
 describe.each([
-  ['a run', '--time-limit 2'],
-  ['a series', '--time-limit 2 --runs 2'],
-  ['a search', 'explore'],
-])('%s', (_, way) => {
+  ['a run', '--time-limit 2', brokenParts],
+  ['a series', '--time-limit 2 --runs 2', sampled(brokenParts, 1)],
+  ['a search', 'explore', sampled(brokenParts, 2)],
+])('%s', (_, way, parts) => {
   const run = (test: string) => ftest(way === 'explore' ? `explore ${test} --rounds 1` : `${test} ${way}`);
 
-  test.runIf(isThorough || !way.includes('--runs')).each([
-    ['good --nemesis typo', 'the nemesis typo', "'typo'"],
-    ['good --workload bad-op', 'op of the workload bad-op', "'bad-op'"],
-    ['good --workload bad-final', 'finalReads of the workload bad-final', "'bad-final'"],
-    ['bad-invariant', 'the invariant sum', "'bad-invariant'"],
-  ])('names the part and its line: %s', async (test, part, source) => {
+  test.each(parts)('names the part and its line: %s', async (test, part, source) => {
     const { code, stdout, stderr } = await run(test);
     expect({ code, stderr }).toEqual({ code: 255, stderr: mentioning(part, lineOf(source)) });
     expect(stdout + stderr).not.toMatch(/ftest itself|Found after/);

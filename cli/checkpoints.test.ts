@@ -3,11 +3,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { execa } from 'execa';
 import { afterAll, describe, expect, test } from 'vitest';
 import { isThorough } from '../dev/testing/cases.ts';
 import { defineScenario, defineTarget, runMany } from '../index.ts';
 import { hasPython, python } from '../runtime/sim/linux/testing/machines.ts';
+import { ftest } from './testing/ftest.ts';
 
 const beside = (path) => fileURLToPath(new URL(path, import.meta.url));
 const cwd = mkdtempSync(join(tmpdir(), 'ftest-checkpoints-'));
@@ -16,11 +16,8 @@ afterAll(() => rmSync(cwd, { recursive: true }));
 const config = ['--config', beside('testing/slow-boot/ftest.config.ts')];
 const increments = ['counter', ...config, '--runtime', 'sim', '--workload', 'increments', '--no-report'];
 
-async function ftest(...args) {
-  const { stdout, stderr } = await execa('node', [beside('../dist/cli/main.js'), ...args, '--json'], {
-    cwd,
-    reject: false,
-  });
+async function json(...args) {
+  const { stdout, stderr } = await ftest([...args, '--json'], { cwd, oneCore: true });
   expect(stdout, stderr).not.toBe('');
   return JSON.parse(stdout);
 }
@@ -78,17 +75,17 @@ describe.skipIf(!hasPython)('with a system that boots slowly', () => {
   });
 
   test('a failure of --runs replays in a new process, and shrinks to a schedule with its boot seed', async () => {
-    const { firstFailure } = await ftest(...increments, '--seed', '2', '--runs', '30');
+    const { firstFailure } = await json(...increments, '--seed', '2', '--runs', '30');
     expect(firstFailure.reproduce).toContain('--boot-seed 3');
     expect(readFileSync(join(cwd, firstFailure.store, 'nodes/n1.log'), 'utf8').match(/started/g)).toHaveLength(1);
-    expect(await ftest('replay', firstFailure.store, ...config)).toMatchObject({ identical: true });
-    const { schedule, shrunk } = await ftest('shrink', firstFailure.store, ...config, '--no-report');
-    const repeated = await ftest('counter', ...config, '--schedule', schedule, '--no-report');
+    expect(await json('replay', firstFailure.store, ...config)).toMatchObject({ identical: true });
+    const { schedule, shrunk } = await json('shrink', firstFailure.store, ...config, '--no-report');
+    const repeated = await json('counter', ...config, '--schedule', schedule, '--no-report');
     expect(repeated).toMatchObject({ valid: false, history: shrunk.history, boot: { bootSeed: 3, bootPrepare: true } });
   });
 
   const search = (workers, ...flags) =>
-    ftest(
+    json(
       'explore',
       ...increments,
       '--nemesis',
@@ -102,13 +99,13 @@ describe.skipIf(!hasPython)('with a system that boots slowly', () => {
       ...flags,
     );
 
-  test.runIf(isThorough)('a search finds the bug from a checkpoint', async () => {
+  test('a search finds the bug from a checkpoint', async () => {
     expect((await search('1')).findings[0].shrunk.boot).toBeDefined();
   });
 
-  test.runIf(isThorough)('neither a search nor shrinking uses a checkpoint with --no-checkpoints', async () => {
-    const [{ shrunk }] = (await search('1', '--no-checkpoints')).findings;
-    const again = await ftest('shrink', shrunk.store, ...config, '--no-report', '--no-checkpoints');
+  test('neither a search nor shrinking uses a checkpoint with --no-checkpoints', async () => {
+    const [{ shrunk }] = (await search('1', '--no-checkpoints', '--shrink-for', '1')).findings;
+    const again = await json('shrink', shrunk.store, ...config, '--no-report', '--no-checkpoints');
     expect([shrunk.boot, again.shrunk.boot]).toEqual([undefined, undefined]);
   });
 
@@ -118,7 +115,7 @@ describe.skipIf(!hasPython)('with a system that boots slowly', () => {
   });
 });
 
-test.runIf(isThorough && hasPython)('a finding in a large Node.js application has its source lines', async () => {
+test.runIf(hasPython)('a finding in a large Node.js application has its source lines', async () => {
   for (let i = 0; i < 2000; i++) writeFileSync(join(cwd, `module${i}.cjs`), '');
   const server = `for (let i = 0; i < 2000; i++) require('./module' + i + '.cjs');
     let count = 0;
@@ -139,7 +136,9 @@ test.runIf(isThorough && hasPython)('a finding in a large Node.js application ha
   writeFileSync(join(cwd, 'server.cjs'), server);
   writeFileSync(join(cwd, 'large.mjs'), rules);
   const options = '--config large.mjs --workload counts --runtime sim --nemesis kill --seed 1 --workers 1 --rounds 1';
-  const [{ reproduce, shrunk }] = (await ftest('explore', 'large', ...options.split(' '), '--no-report')).findings;
+  const [{ reproduce, shrunk }] = (
+    await json('explore', 'large', ...options.split(' '), '--shrink-for=600', '--no-report')
+  ).findings;
   expect(reproduce).toContain('--boot-supervised');
   expect(shrunk.trace.join(' ')).toContain('server.cjs:4');
 });

@@ -7,7 +7,6 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { isThorough } from '../dev/testing/cases.ts';
 import { mentioning } from '../dev/testing/error-with.ts';
 import { expectExit, withEnoughTime } from './testing/enough-time.ts';
 import { type Ended, ftest, temporaryFolder } from './testing/ftest.ts';
@@ -166,7 +165,7 @@ describe('rejects', () => {
   });
 });
 
-test.runIf(isThorough)('warns about a client that blocks the event loop', async () => {
+test('warns about a client that blocks the event loop', async () => {
   const args = ['blocking', '--time-limit', '1', '--rate', '3', '--no-report', '--json'];
   expect(JSON.parse((await run(...args)).stdout).warnings).toContainEqual(mentioning('event loop', 'stalled'));
 });
@@ -200,7 +199,7 @@ test('ftest clean undoes the faults of a killed run, even from another folder', 
   expect([readdirSync(flags), [...written.keys()], left()]).toEqual([[], [], []]);
 });
 
-test.runIf(isThorough)('the next run undoes the faults of a killed run', async () => {
+test('the next run undoes the faults of a killed run', async () => {
   await killedWhileDown();
   const { code, stderr } = await run(...line());
   expect(stderr).toMatch(/undoing .* here: kill n\d.* ftest-[0-9a-f]{8}-\n/);

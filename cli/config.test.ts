@@ -2,7 +2,6 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { isThorough } from '../dev/testing/cases.ts';
 import { errorWith, mentioning } from '../dev/testing/error-with.ts';
 import { findConfig } from '../engine/config/config.ts';
 import { type Ended, ftest, temporaryFolder } from './testing/ftest.ts';
@@ -100,7 +99,7 @@ export default { targets: [{ ...lonely, name: 'exits', step: () => process.exit(
   }
 });
 
-test.runIf(isThorough)('a step that never returns is aborted, even on worker threads', async () => {
+test('a step that never returns is aborted, even on worker threads', async () => {
   write(
     'loops.ts',
     `import { lonely } from './lonely.js';
@@ -110,12 +109,16 @@ export default { targets: [{ ...lonely, name: 'loops', step: () => { for (;;); }
   );
   const ended = await Promise.all(
     [[], ['--runs', '3']].map((runs) =>
-      ftest(['loops', '--config', 'loops.ts', '--quiet', ...runs], { cwd, environment: { FTEST_STEP_LIMIT: '2' } }),
+      ftest(['loops', '--config', 'loops.ts', '--quiet', ...runs], {
+        cwd,
+        oneCore: true,
+        environment: { FTEST_STEP_LIMIT: '1' },
+      }),
     ),
   );
   for (const { signal, stderr } of ended) {
     expect(signal).toBe('SIGKILL');
-    expect(stderr).toEqual(mentioning('2 s', 'FTEST_STEP_LIMIT'));
+    expect(stderr).toEqual(mentioning('1 s', 'FTEST_STEP_LIMIT'));
   }
 });
 
@@ -124,7 +127,7 @@ describe('a custom state machine', () => {
   let first: { readonly store: string; readonly reproduce: string; readonly history: { readonly sha256: string } };
   beforeAll(async () => {
     const line = 'lonely --time-limit 1 --runs 4 --seed 5 --keep-going --json --quiet';
-    ended = await ftestHere(line.split(' '), { cwd });
+    ended = await ftestHere(line.split(' '), { cwd, oneCore: true });
     first = JSON.parse(ended.stdout).firstFailure;
   });
 

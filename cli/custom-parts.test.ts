@@ -2,7 +2,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { isThorough } from '../dev/testing/cases.ts';
 import { expectExit, withEnoughTime } from './testing/enough-time.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere, rejection } from './testing/here.ts';
@@ -135,17 +134,9 @@ test('ftest list includes the custom parts', async () => {
 });
 
 describe('ftest explore', () => {
-  test.runIf(isThorough)('finds a violation of a custom workload', async () => {
-    const { code, stdout, stderr } = await run(
-      'explore',
-      'shops',
-      '--rounds',
-      '3',
-      '--seed',
-      '1',
-      '--json',
-      '--no-report',
-    );
+  test('finds a violation of a custom workload', async () => {
+    const line = 'explore shops --rounds 1 --nodes 2 --time-limit 1 --rate 20 --seed 1 --json --no-report';
+    const { code, stdout, stderr } = await run(...line.split(' '));
     expect([code, JSON.parse(stdout).valid], stderr).toEqual([1, false]);
   });
 });

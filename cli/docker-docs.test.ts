@@ -4,7 +4,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { isThorough, sampled } from '../dev/testing/cases.ts';
+import { sampled } from '../dev/testing/cases.ts';
+import { casesIf } from '../dev/testing/outside.ts';
 import type { Results } from '../harness/results/results.ts';
 import { runsOf, whyNoDocker } from '../runtime/testing/docker.ts';
 import { namespaceRunsOf, whyNoNamespaces } from '../runtime/testing/namespaces.ts';
@@ -14,14 +15,11 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const folder = temporaryFolder();
 const page = (name: string): string => readFileSync(join(root, 'docs', name), 'utf8');
 
-/** The first available runtime, or all of them in `npm run fuzz`. */
-const subjects = sampled(
-  [
-    { runtime: 'namespace', runsOf: namespaceRunsOf, missing: whyNoNamespaces },
-    { runtime: 'docker', runsOf, missing: whyNoDocker },
-  ].filter(({ missing }) => missing === undefined),
-  1,
-);
+const available = [
+  { runtime: 'namespace', runsOf: namespaceRunsOf, missing: whyNoNamespaces },
+  { runtime: 'docker', runsOf, missing: whyNoDocker },
+].filter(({ missing }) => missing === undefined);
+const subjects = casesIf(available.length > 0, 'the documented command', () => sampled(available, 1));
 
 const text = page('guides/services.md') + page('guides/processes.md');
 for (const [, name, code] of [...text.matchAll(/^```(?:js|ts)\n\/\/ (\S+)\n([\s\S]*?)^```$/gm)].slice(0, 2)) {
@@ -30,7 +28,7 @@ for (const [, name, code] of [...text.matchAll(/^```(?:js|ts)\n\/\/ (\S+)\n([\s\
 /** The documented commands. The one without --runtime uses Docker. */
 const lines = [...text.matchAll(/npx ftest (late-store .*?) *#/g)].map(([, line]) => line as string);
 
-test.runIf(isThorough).each(subjects)(
+test.each(subjects)(
   'the documented command finds the violation in the $runtime runtime',
   async ({ runtime, runsOf }) => {
     const line = lines.find((each) => each.includes('--runtime namespace') === (runtime === 'namespace')) as string;

@@ -1,7 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { isThorough } from '../dev/testing/cases.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
 
@@ -51,7 +50,7 @@ export default defineConfig({ targets: [defineTarget({
 
 async function resultsOf(line) {
   const common = '--runtime sim --nodes 2 --workload register --seed 1 --no-report --json';
-  const { stdout, stderr } = await ftestHere(`${line} ${common}`.split(' '), { cwd });
+  const { stdout, stderr } = await ftestHere(`${line} ${common}`.split(' '), { cwd, oneCore: true });
   expect(stdout, stderr).not.toBe('');
   return JSON.parse(stdout);
 }
@@ -74,9 +73,9 @@ ops:
   expect((await runWith('GET /store')).checkers.linearizable.valid).toBe(false);
 });
 
-test.runIf(isThorough)('--cover adds the lines of a dependency to the coverage of a search', async () => {
+test('--cover adds the lines of a dependency to the coverage of a search', async () => {
   const { unreachedCode } = await resultsOf(
-    'explore relay --rounds 1 --workers 1 --time-limit 0.2 --rate 20 --nemesis pause --cover wait',
+    'explore relay --rounds 1 --workers 1 --time-limit 0.2 --rate 20 --nemesis pause --shrink-for 0.1 --cover wait',
   );
   expect(unreachedCode[0]).toMatchObject({ file: expect.stringMatching(/wait.index\.js$/), ranges: [[3, 3]] });
 });

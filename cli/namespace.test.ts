@@ -5,7 +5,6 @@ import { chownSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { isThorough } from '../dev/testing/cases.ts';
 import { shellWord } from '../harness/diagnostics/shell-word.ts';
 import { namespaceRunsOf, whyNoNamespaces } from '../runtime/testing/namespaces.ts';
 import { ftest, program, temporaryFolder } from './testing/ftest.ts';
@@ -31,25 +30,22 @@ test.skipIf(isMissing || !canRead)('under sudo, output files belong to the calli
   for (const path of written) expect(statSync(join(cwd, path)).uid, path).toBe(caller.uid);
 });
 
-test.skipIf(!isThorough || isMissing)(
-  'a second Ctrl-C exits immediately, and the namespaces are still removed',
-  async () => {
-    // Ignore the leftovers of unrelated runs.
-    const before = await namespaceRunsOf((pid) => !isAlive(pid));
-    let interrupts = 0;
-    const { code } = await ftest([...line, '--time-limit', '600', '--nemesis', 'pause', '--no-report'], {
-      cwd,
-      onStderr: (text, kill) => {
-        if (interrupts === 0 ? !/ [1-9]\d* ok/.test(text) : !text.includes('stopping')) return;
-        interrupts++;
-        kill('SIGINT');
-      },
-    });
-    expect(code).toBe(130);
-    const left = async () => [...(await namespaceRunsOf((pid) => !isAlive(pid)))].filter((run) => !before.has(run));
-    while ((await left()).length > 0) await new Promise((resolve) => setTimeout(resolve, 50));
-  },
-);
+test.skipIf(isMissing)('a second Ctrl-C exits immediately, and the namespaces are still removed', async () => {
+  // Ignore the leftovers of unrelated runs.
+  const before = await namespaceRunsOf((pid) => !isAlive(pid));
+  let interrupts = 0;
+  const { code } = await ftest([...line, '--time-limit', '600', '--nemesis', 'pause', '--no-report'], {
+    cwd,
+    onStderr: (text, kill) => {
+      if (interrupts === 0 ? !/ [1-9]\d* ok/.test(text) : !text.includes('stopping')) return;
+      interrupts++;
+      kill('SIGINT');
+    },
+  });
+  expect(code).toBe(130);
+  const left = async () => [...(await namespaceRunsOf((pid) => !isAlive(pid)))].filter((run) => !before.has(run));
+  while ((await left()).length > 0) await new Promise((resolve) => setTimeout(resolve, 50));
+});
 
 /** Whether the kernel allows unprivileged user namespaces. */
 const mayBeRoot =
@@ -95,8 +91,9 @@ test.skipIf(!mayBeRoot)('without root, partitions work and a killed run leaves o
   expect(leftThen).toEqual([]);
 });
 
-test.skipIf(!canRead || !isThorough)('a killed run of plain processes leaves nothing behind', async () => {
+test.skipIf(!canRead)('a killed run of plain processes leaves nothing behind', async () => {
   const folder = join(cwd, 'plain');
+  chownSync(cwd, caller.uid, caller.gid);
   mkdirSync(folder);
   const server = fileURLToPath(new URL('./testing/http-register.js', import.meta.url));
   await ftestHere(['init', '--command', `${shellWord(process.execPath)} ${shellWord(server)}`], { cwd: folder });

@@ -3,39 +3,39 @@ import { cpSync, existsSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { isThorough } from '../dev/testing/cases.ts';
 import { mentioning } from '../dev/testing/error-with.ts';
-import { ftest, temporaryFolder } from './testing/ftest.ts';
+import { temporaryFolder } from './testing/ftest.ts';
+import { ftestHere } from './testing/here.ts';
 
 const cwd = temporaryFolder();
 cpSync(fileURLToPath(new URL('testing/seats', import.meta.url)), cwd, { recursive: true });
 symlinkSync(fileURLToPath(new URL('../node_modules', import.meta.url)), join(cwd, 'node_modules'));
 
 async function json(command: string) {
-  const { stdout, stderr } = await ftest([...command.split(' '), '--json', '--no-report'], { cwd });
+  const { stdout, stderr } = await ftestHere([...command.split(' '), '--json', '--no-report'], { cwd, oneCore: true });
   expect(stdout, stderr).not.toBe('');
   return JSON.parse(stdout);
 }
 
 function audited(sql: string) {
   writeFileSync(join(cwd, 'other.sql'), sql);
-  return ftest('seats --workload rush --audit other.sql --no-report'.split(' '), { cwd });
+  return ftestHere('seats --workload rush --audit other.sql --no-report'.split(' '), { cwd });
 }
 
 const hasPostgres = existsSync('/usr/lib/postgresql');
 
 describe.skipIf(!hasPostgres)('a scenario in a config', () => {
-  test.runIf(isThorough)('finds a race, which shrinks to no faults and replays', async () => {
-    const { findings } = await json('explore seats --target-option bug=race --nemesis kill --seed 1 --workers 1');
+  test('finds a race, which shrinks to no faults and replays', async () => {
+    const { findings } = await json('explore seats --target-option bug=race --nemesis kill --seed 1 --shrink-for 600');
     const { shrunk } = findings[0];
     expect(shrunk.headline.line).toEqual(mentioning('ftest.config.ts:25', '2 tickets exist'));
     expect(shrunk.faults).toEqual({});
-    expect((await ftest(['replay', shrunk.store], { cwd })).stdout).toContain('identical');
+    expect((await ftestHere(['replay', shrunk.store], { cwd })).stdout).toContain('identical');
   });
 
-  test.runIf(isThorough)('passes the fixed service under faults, and so does the audit', async () => {
-    const results = await json('seats --nemesis kill,reset --audit audit.sql --runs 3 --seed 1');
-    expect(results).toMatchObject({ valid: true, runs: 3 });
+  test('passes the fixed service under faults, and so does the audit', async () => {
+    const results = await json('seats --nemesis kill,reset --audit audit.sql --runs 2 --seed 1');
+    expect(results).toMatchObject({ valid: true, runs: 2 });
   });
 });
 

@@ -3,7 +3,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { isThorough } from '../dev/testing/cases.ts';
 import { mentioning } from '../dev/testing/error-with.ts';
 import { defineTarget, explore, HttpClient, run, runMany } from '../index.ts';
 import { temporaryFolder } from './testing/ftest.ts';
@@ -43,7 +42,7 @@ const settings = { runtime: 'sim', timeLimitMs: 4000, rate: 10, concurrency: 2, 
 const resultsOf = async (flaw: string, options = {}) =>
   (await run({ target: service(flaw), ...settings, ...options })).results;
 const search = (target, options = {}) =>
-  explore({ target, seed: 1, rounds: 1, timeLimitMs: 2000, rate: 10, store, report: false, ...options });
+  explore({ target, seed: 1, rounds: 1, workers: 1, timeLimitMs: 2000, rate: 10, store, report: false, ...options });
 
 describe('errors without a fault', () => {
   test('cause a warning with their count, the first error, and the log of that time', async () => {
@@ -66,7 +65,7 @@ describe('errors without a fault', () => {
     expect(errorsWithoutFaults).toBeUndefined();
   });
 
-  test.runIf(isThorough)('are listed once by a search, and are findings of a strict one', async () => {
+  test('are listed once by a search, and are findings of a strict one', async () => {
     const options = { workload: 'set', nemesis: ['none'] };
     const listed = await search(service('errors'), options);
     expect(listed.valid).toBe(true);
@@ -137,7 +136,7 @@ test('replies in batches are not outages', async () => {
 });
 
 describe('a search', () => {
-  test.runIf(isThorough)('leaves out a workload that fails its trial, and says why', async () => {
+  test('leaves out a workload that fails its trial, and says why', async () => {
     const { valid, skippedWorkloads } = await search(service(''), { nemesis: ['none'] });
     expect(valid).toBe(true);
     expect(skippedWorkloads).toContainEqual({
@@ -148,7 +147,7 @@ describe('a search', () => {
     expect(skippedWorkloads.find(({ workload }) => workload === 'causal-reverse').reason).toContain('no write');
   });
 
-  test.runIf(isThorough)('uses exactly the workloads that the target lists', async () => {
+  test('uses exactly the workloads that the target lists', async () => {
     const none = await search(service('', { workloads: [] }), { nemesis: ['none'] });
     expect(none.skippedWorkloads).toContainEqual({ workload: 'set-full', reason: mentioning('not among') });
     const listed = await search(service('', { workloads: ['set-full'] }), { nemesis: ['none'], shrinkForMs: 1 });
@@ -168,7 +167,7 @@ describe('a rename of an unsynced file', () => {
     expect((await resultsOf('', { ...powerFailures, diskModel })).valid).toBe(true);
   });
 
-  test.runIf(isThorough)('is found by a search, which keeps the model in the shrunk run', async () => {
+  test('is found by a search, which keeps the model in the shrunk run', async () => {
     const options = { workload: 'set', nemesis: ['lose-unfsynced'], shrinkForMs: 2000 };
     const { findings } = await search(service('unsynced'), options);
     expect(findings[0].shrunk.reproduce).toContain('--disk-model xfs');

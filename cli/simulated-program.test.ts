@@ -3,7 +3,6 @@ import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { isThorough } from '../dev/testing/cases.ts';
 import { errorWith, mentioning } from '../dev/testing/error-with.ts';
 import { explore, run } from '../index.ts';
 import { ftest, temporaryFolder } from './testing/ftest.ts';
@@ -82,7 +81,7 @@ describe('a simulated Maelstrom program', () => {
     expect(results.stats.ok).toBeGreaterThan(0);
   });
 
-  test.runIf(isThorough)('is explored, and the schedule of the finding names the program', async () => {
+  test('is explored, and the schedule of the finding names the program', async () => {
     const options = ['-w', 'broadcast', '--nemesis', 'partition', '--nodes', '3', '--time-limit', '1', '--rate', '10'];
     const search = [
       '--seed',

@@ -6,7 +6,6 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { isThorough } from '../dev/testing/cases.ts';
 import { mentioning } from '../dev/testing/error-with.ts';
 import { expectValid, reasonsOf } from '../dev/testing/verdicts.ts';
 import { findCompose } from '../runtime/compose/command.ts';
@@ -222,38 +221,33 @@ describe.skipIf(!hasCompose || whyNoDocker !== undefined)('a stack with a client
     expectValid(JSON.parse((await run([...withClient, '--runtime', 'sim', '--time-limit', '2'], cwd)).stdout));
   });
 
-  test.runIf(isThorough)(
-    'runs every final check, reports a worker that was killed too early, and records its variables',
-    async () => {
-      const faults = ['at 0.1 s kill worker', 'at 0.2 s slow app 50 %', 'at 0.3 s start all'];
-      const services = {
-        migrate: ["console.log('migrated')"],
-        app: [listen, { build: '.', cpus: 0.9, environment: { BUG: '$SHOP_BUG' }, ...afterMigration }],
-        worker: [idle],
-        tester: [idle, { volumes: ['./checks:/opt/antithesis/test/v1/shop:ro'] }],
-      };
-      const cwd = await scripted('checks', services, {
-        '.env': 'SHOP_BUG=on',
-        'checks/finally_a': '#!/bin/node\nprocess.exit(1)',
-        'checks/finally_b': "#!/bin/node\nrequire('fs').truncateSync(process.env.ANTITHESIS_SDK_LOCAL_OUTPUT)",
-        'faults.yaml': JSON.stringify({ 'ftest-schedule': 1, faults }),
-      });
-      const args = [...withClient, '--schedule', 'faults.yaml', '--time-limit', '1', '--concurrency', '1'];
-      const { code, stdout } = await run(args, cwd);
-      const { checkers, warnings, store } = JSON.parse(stdout);
-      expect([code, checkers['final-checks']]).toMatchObject([1, { valid: false, failed: 1, succeeded: 1 }]);
-      expect(warnings).toEqual(
-        expect.arrayContaining([mentioning('lost', 'finally_b'), mentioning('worker', 'killed')]),
-      );
-      expect(readFileSync(join(cwd, store, 'nodes/migrate.log'), 'utf8')).toContain('migrated');
+  test('runs every final check, reports a worker that was killed too early, and records its variables', async () => {
+    const faults = ['at 0.1 s kill worker', 'at 0.2 s slow app 50 %', 'at 0.3 s start all'];
+    const services = {
+      migrate: ["console.log('migrated')"],
+      app: [listen, { build: '.', cpus: 0.9, environment: { BUG: '$SHOP_BUG' }, ...afterMigration }],
+      worker: [idle],
+      tester: [idle, { volumes: ['./checks:/opt/antithesis/test/v1/shop:ro'] }],
+    };
+    const cwd = await scripted('checks', services, {
+      '.env': 'SHOP_BUG=on',
+      'checks/finally_a': '#!/bin/node\nprocess.exit(1)',
+      'checks/finally_b': "#!/bin/node\nrequire('fs').truncateSync(process.env.ANTITHESIS_SDK_LOCAL_OUTPUT)",
+      'faults.yaml': JSON.stringify({ 'ftest-schedule': 1, faults }),
+    });
+    const args = [...withClient, '--schedule', 'faults.yaml', '--time-limit', '1', '--concurrency', '1'];
+    const { code, stdout } = await run(args, cwd);
+    const { checkers, warnings, store } = JSON.parse(stdout);
+    expect([code, checkers['final-checks']]).toMatchObject([1, { valid: false, failed: 1, succeeded: 1 }]);
+    expect(warnings).toEqual(expect.arrayContaining([mentioning('lost', 'finally_b'), mentioning('worker', 'killed')]));
+    expect(readFileSync(join(cwd, store, 'nodes/migrate.log'), 'utf8')).toContain('migrated');
 
-      rmSync(join(cwd, '.env'));
-      for (const path of [store, join(store, 'schedule.yaml')]) {
-        const replayed = await ftestHere(['replay', path, '--client', 'node client.cjs', '--json'], { cwd });
-        expect(replayed).toMatchObject({ code: 254, stdout: mentioning('SHOP_BUG=') });
-      }
-    },
-  );
+    rmSync(join(cwd, '.env'));
+    for (const path of [store, join(store, 'schedule.yaml')]) {
+      const replayed = await ftestHere(['replay', path, '--client', 'node client.cjs', '--json'], { cwd });
+      expect(replayed).toMatchObject({ code: 254, stdout: mentioning('SHOP_BUG=') });
+    }
+  });
 
   test('reports a failed migration first, stores its log, and gives no advice about the network', async () => {
     const migrate = ["console.log('syntax error'); process.exit(3)"];

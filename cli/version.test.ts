@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { isThorough } from '../dev/testing/cases.ts';
 import { ftest, temporaryFolder } from './testing/ftest.ts';
+import { ftestHere } from './testing/here.ts';
 
 test('--version matches package.json', async () => {
   const { version } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'));
@@ -11,8 +11,8 @@ test('--version matches package.json', async () => {
 
 const cwd = temporaryFolder();
 
-test.runIf(isThorough)('replay reports another build of the same version, and a run without a build hash', async () => {
-  await ftest(['raft', '--time-limit', '1', '--seed', '1'], { cwd });
+test('replay reports another build of the same version, and a run without a build hash', async () => {
+  await ftestHere(['raft', '--time-limit', '1', '--seed', '1', '--no-report'], { cwd });
   const file = join(cwd, 'store/latest/test.json');
   const origin = JSON.parse(readFileSync(file, 'utf8'));
   const { ftest: version, build } = origin.versions;
@@ -20,7 +20,7 @@ test.runIf(isThorough)('replay reports another build of the same version, and a 
   const replayed = async (build, seed) => {
     const changed = { ...origin, spec: { ...origin.spec, seed }, versions: { ...origin.versions, build } };
     writeFileSync(file, JSON.stringify(changed));
-    return (await ftest(['replay', 'store/latest'], { cwd })).stdout;
+    return (await ftestHere(['replay', 'store/latest'], { cwd })).stdout;
   };
   expect(await replayed(build, 1)).toMatch(/^identical [^\n]*\n$/);
   expect(await replayed('0123456789ab', 1)).toContain(

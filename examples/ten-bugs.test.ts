@@ -4,12 +4,13 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { temporaryFolder } from '../cli/testing/ftest.ts';
 import { ftestHere } from '../cli/testing/here.ts';
-import { isThorough } from '../dev/testing/cases.ts';
+import { isThorough, numRuns } from '../dev/testing/cases.ts';
 import { findProgram } from '../runtime/installed.ts';
 import { canSimulate } from '../targets/real/databases/testing/target.ts';
 
 const cwd = fileURLToPath(new URL('11-ten-bugs', import.meta.url));
 const store = temporaryFolder();
+const fixedRuns = Math.min(50, Math.ceil(numRuns / 60));
 
 /** A part of each service's violation. */
 const violations = {
@@ -40,7 +41,7 @@ describe.runIf(isThorough && canSimulate && findProgram('redis-server'))('ten bu
       expect(found).toContain(violation);
       expect(found).toContain(`original/${name}.mjs:`);
       const faults = '--nemesis kill,pause,partition,reset,lost-response';
-      await outputOf(name, `${name} --target-option version=fixed ${faults} --runs 50`, 0);
+      await outputOf(name, `${name} --target-option version=fixed ${faults} --runs ${fixedRuns}`, 0);
     });
   }
 });

@@ -2,7 +2,6 @@
 import { Buffer } from 'node:buffer';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { isThorough } from '../dev/testing/cases.ts';
 import { validatePairing } from './completions.ts';
 import { parseHistory, type ReadHistoryOptions, readHistory } from './read.ts';
 import { valueKey } from './value.ts';
@@ -67,7 +66,7 @@ describe('gzip bombs', () => {
     })();
   };
 
-  test.runIf(isThorough)('of whitespace are rejected', async () => {
+  test('of whitespace are rejected', async () => {
     expect(await refusal(bomb(' ', 2000))).toMatch(
       /^h:1:\d+: expected compressed data that expands to at most 500 times its size, found more$/,
     );

@@ -6,7 +6,6 @@
 
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { isThorough } from '../dev/testing/cases.ts';
 import type { Runtime } from '../harness/run/interfaces.ts';
 import { type Fault, type FaultName, type FileDamageDone, faultNames, type Link } from '../harness/spec/fault.ts';
 import { withKind } from '../harness/systems/target-kind.ts';
@@ -136,7 +135,7 @@ const subjects: readonly Subject[] = [
     settleMs: 2500,
     deathMs: 0,
     virtual: false,
-    missing: isThorough ? whyNoDocker : 'it is slow, and shares its pods with the namespace runtime',
+    missing: whyNoDocker,
   },
 ];
 

@@ -3,7 +3,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { isThorough } from '../../dev/testing/cases.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import { runsOf, whyNoDocker } from '../../runtime/testing/docker.ts';
 import { ftest, temporaryFolder } from '../testing/ftest.ts';
@@ -65,10 +64,12 @@ describe.skipIf(whyNoDocker !== undefined)('ftest --runtime docker', () => {
     expect(await runsOf(() => true)).not.toContain(run);
   });
 
-  test.runIf(isThorough)('ftest clean --run removes all resources of a run, even a live one', async () => {
+  test('ftest clean --run removes all resources of a run, even a live one', async () => {
     let cleaning: ReturnType<typeof ftest> | undefined;
-    const run = await whileRunning('cleaned', (name) => {
-      cleaning = ftest(['clean', '--run', name, '--json'], { cwd });
+    const run = await whileRunning('cleaned', (name, kill) => {
+      // Otherwise the run would notice the first removal, and remove some of the resources itself.
+      kill('SIGSTOP');
+      cleaning = ftestHere(['clean', '--run', name, '--json'], { cwd }).finally(() => kill('SIGCONT'));
     });
     expect(run.code).toBe(255);
     expect(run.stderr).toMatch(/ftest: .*(exited|ended|could not)/);
@@ -77,7 +78,7 @@ describe.skipIf(whyNoDocker !== undefined)('ftest --runtime docker', () => {
     expect(JSON.parse(stdout)).toEqual({ containers: 2, volumes: 1, networks: 1, images: 0, clusters: 0, folders: 0 });
   });
 
-  test.runIf(isThorough)('a second Ctrl-C exits immediately, and the resources are still removed', async () => {
+  test('a second Ctrl-C exits immediately, and the resources are still removed', async () => {
     let run = '';
     const interrupt = (name: string, kill: (signal: NodeJS.Signals) => void) => {
       run = name;
@@ -88,7 +89,7 @@ describe.skipIf(whyNoDocker !== undefined)('ftest --runtime docker', () => {
     while ((await runsOf(() => true)).has(run)) await new Promise((resolve) => setTimeout(resolve, 100));
   });
 
-  test.runIf(isThorough)('ftest doctor reports Docker as usable', async () => {
+  test('ftest doctor reports Docker as usable', async () => {
     const { stdout, code } = await ftest(['doctor', '--json']);
     const { docker, findings, faults } = JSON.parse(stdout);
     expect([code, docker]).toEqual([0, true]);

@@ -1,7 +1,6 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { isThorough } from '../../dev/testing/cases.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import { ftest, temporaryFolder } from '../testing/ftest.ts';
 import { ftestHere, rejection } from '../testing/here.ts';
@@ -41,12 +40,6 @@ describe('ftest explore', () => {
     expect([again.code, JSON.parse(again.stdout).history]).toEqual([1, shrunk.history]);
   });
 
-  test.runIf(isThorough)('finds nothing in a correct target', async () => {
-    const { code, stdout, stderr } = await ftestHere(['explore', 'echo', '--seed', '1', '--rounds', '1'], { cwd });
-    expect(code, stderr).toBe(0);
-    expect(stdout).toEqual(mentioning('1 round', 12, 'no violation found'));
-  });
-
   test('is unknown if it completed too few runs, unless the number of rounds was given', async () => {
     const line = [
       'explore',
@@ -61,26 +54,33 @@ describe('ftest explore', () => {
       '1',
       '--workers',
       '1',
-      '--json',
     ];
-    const short = await ftestHere([...line, '--for', '0.001'], { cwd });
+    const short = await ftestHere([...line, '--for', '0.001', '--json'], { cwd });
     expect([short.code, JSON.parse(short.stdout)]).toMatchObject([
       2,
       { valid: 'unknown', reason: mentioning(12, '--for') },
     ]);
-    expect((await ftestHere([...line, '--rounds', '1'], { cwd })).code).toBe(0);
+    expect(await ftestHere([...line, '--rounds', '1'], { cwd })).toMatchObject({
+      code: 0,
+      stdout: mentioning('1 round', 12, 'no violation found'),
+    });
   });
 
-  test.runIf(isThorough).each([
-    ['for (;;);', '0.5s', 2, 'npx ftest odd --workload register --config odd.js --nemesis'],
-    ['process.exit();', '1m', 255, 'process.exit()'],
-  ])('terminates if a step runs %s', async (statement, time, code, message) => {
+  test.each([
+    [
+      'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);',
+      '--for=0.5s',
+      2,
+      'npx ftest odd --workload register --config odd.js --nemesis',
+    ],
+    ['process.exit();', '--rounds=1', 255, 'process.exit()'],
+  ])('terminates if a step runs %s', async (statement, limit, code, message) => {
     const system = `{ name: 'odd', summary: '', sources: [], services: ['register'], defaultWorkload: 'register',
       configure: () => ({}), create: () => ({}), describe: () => ({ role: 'node', primary: false, term: 0 }),
       step() { ${statement} }, bugs: [], invariants: [], promises: [], marks: {} }`;
     writeFileSync(join(cwd, 'odd.js'), `export default { targets: [${system}] };`);
-    const line = ['explore', 'odd', '--config', 'odd.js', '--workload', 'register', '--seed', '1', '--for', time];
-    const ended = await ftest([...line, '--workers', '1'], { cwd });
+    const line = ['explore', 'odd', '--config', 'odd.js', '--workload', 'register', '--seed', '1', limit];
+    const ended = await ftest(line, { cwd, oneCore: true });
     expect(ended.stderr).toContain(message);
     expect(ended.code).toBe(code);
   });

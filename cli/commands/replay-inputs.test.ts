@@ -1,9 +1,8 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { isThorough } from '../../dev/testing/cases.ts';
 import { hasSupervisor } from '../../runtime/sim/linux/testing/machines.ts';
 import { folderWith } from '../../targets/real/databases/testing/target.ts';
-import { ftest } from '../testing/ftest.ts';
+import { ftestHere } from '../testing/here.ts';
 
 const server = `const fs = require('node:fs');
 fs.mkdirSync('uploads');
@@ -19,13 +18,16 @@ const app = defineTarget({ name: 'app', sizes: [1], clientPorts: [80], plan });
 export default defineConfig({ targets: [app], workloads: [defineScenario('starts', async () => {})] });`;
 
 describe.each([
-  ['a Node.js program', {}, isThorough],
+  ['a Node.js program', {}, true],
   ['a native program', { simulator: 'native' }, hasSupervisor],
 ])('%s', (_, fields, isSupported) => {
   test.runIf(isSupported)('does not see the store, and replay names its changed inputs', async () => {
     const cwd = folderWith({ 'server.cjs': server, 'ftest.config.mjs': configFor(fields), 'assets/page': 'old' });
     const logWith = async (store) => {
-      await ftest(['app', '--runtime', 'sim', '--seed', '1', '--no-report', '--store', store], { cwd });
+      await ftestHere(['app', '--runtime', 'sim', '--seed', '1', '--no-report', '--store', store], {
+        cwd,
+        oneCore: true,
+      });
       return readFileSync(`${cwd}/${store}/latest/nodes/n1.log`, 'utf8');
     };
     const log = await logWith('store');
@@ -33,13 +35,13 @@ describe.each([
     expect(await logWith('assets/runs')).toBe(log);
 
     folderWith({ 'assets/page': 'new', '.env': '' }, cwd);
-    const { stdout, stderr } = await ftest(['replay', 'store/latest', '--json'], { cwd });
+    const { stdout, stderr } = await ftestHere(['replay', 'store/latest', '--json'], { cwd, oneCore: true });
     const changes = JSON.parse(stdout).changedInputs.map(({ path, change }) => `${path} ${change}`);
     expect(changes.sort()).toEqual(['. listing', '.env added', 'assets/page content']);
     expect(stderr).toContain('since the run was stored, the listing of the working folder has changed');
 
     rmSync(`${cwd}/store/latest/inputs.json`);
-    const old = await ftest(['replay', 'store/latest', '--json'], { cwd });
+    const old = await ftestHere(['replay', 'store/latest', '--json'], { cwd, oneCore: true });
     expect(JSON.parse(old.stdout)).not.toHaveProperty('changedInputs');
   });
 });

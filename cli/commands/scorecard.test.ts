@@ -1,16 +1,15 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { isThorough } from '../../dev/testing/cases.ts';
 import { temporaryFolder } from '../testing/ftest.ts';
 import { ftestHere } from '../testing/here.ts';
 
 const cwd = temporaryFolder();
-const common = ['--time-limit', '5', '--runs', '2', '--seed', '1', '--quiet'];
+const common = ['--time-limit', '2', '--runs', '2', '--seed', '1', '--quiet'];
 
 test('a scorecard shows the models that a bug violates, with a report for each', async () => {
   const args = ['scorecard', 'raft', '--bug', 'reads-from-followers', '--nemesis', 'none,partition', ...common];
-  const { code, stdout, stderr } = await ftestHere([...args, '--json', '--html', 'card.html'], { cwd });
+  const { code, stdout, stderr } = await ftestHere([...args, '--json', '--html', 'card.html'], { cwd, oneCore: true });
   expect(code, stderr).toBe(0);
   const { rows, models } = JSON.parse(stdout);
   expect(models[0]).toBe('strict-serializable');
@@ -26,15 +25,15 @@ test('a scorecard shows the models that a bug violates, with a report for each',
   expect(page).toContain(`href="${rows[0].cells[0].report.split('/').map(encodeURIComponent).join('/')}"`);
 });
 
-test.runIf(isThorough)('--at-least fails if the model is violated', async () => {
+test('--at-least fails if the model is violated', async () => {
   const args = ['scorecard', '2pc', '--bug', 'early-lock-release', '--nemesis', 'none', ...common];
-  const required = await ftestHere([...args, '--at-least', 'snapshot-isolation'], { cwd });
+  const required = await ftestHere([...args, '--at-least', 'snapshot-isolation'], { cwd, oneCore: true });
   expect(required.code).toBe(1);
   expect(required.stdout).toMatch(/^none {6}✗ {2}✗ {2}✗/m);
 });
 
 test('a target without transactions has no scorecard', async () => {
-  const { code, stderr } = await ftestHere(['scorecard', 'single-decree-paxos', ...common], { cwd });
+  const { code, stderr } = await ftestHere(['scorecard', 'single-decree-paxos', ...common], { cwd, oneCore: true });
   expect(code).toBe(254);
   expect(stderr).toContain('list-append');
 });

@@ -2,12 +2,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { isThorough } from '../../dev/testing/cases.ts';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { closedPort } from '../../dev/testing/closed-port.ts';
 import { blockOf, refusalOf, withPaths } from '../../engine/fleet/block.ts';
+import { connectRedis, queueName } from '../../engine/fleet/redis.ts';
 import { createRegistry } from '../../engine/registry.ts';
 import { findProgram } from '../../runtime/installed.ts';
 import { environmentOf, ftest, program, temporaryFolder } from '../testing/ftest.ts';
@@ -28,6 +27,7 @@ describe.skipIf(findProgram('redis-server') === undefined)('with a queue', () =>
     start('redis-server', ['--port', String(port), '--bind', '127.0.0.1', '--save', '', '--appendonly', 'no']);
   /** Resolves when the worker is ready. */
   async function startWorker(): Promise<ChildProcess> {
+    await vi.waitFor(() => connectRedis(queue).then(({ redis }) => redis.quit()), 120_000);
     const child = start(process.execPath, [fileURLToPath(program), 'worker', queue, '--workers', '1']);
     await once(child.stderr!, 'data');
     return child;
@@ -39,7 +39,7 @@ describe.skipIf(findProgram('redis-server') === undefined)('with a queue', () =>
     port = await closedPort();
     queue = `redis://127.0.0.1:${port}`;
     redis = startRedis();
-    worker = await startWorker().catch(() => startWorker());
+    worker = await startWorker();
   });
   afterAll(() => {
     for (const child of children) child.kill('SIGKILL');
@@ -48,10 +48,26 @@ describe.skipIf(findProgram('redis-server') === undefined)('with a queue', () =>
   const buggy = ['raft', '--bug', 'reads-from-followers', '--nemesis', 'partition', '--nodes', '3', '--no-report'];
   const told = (stdout: string) => JSON.parse(stdout.replace(/"wallMs":\d+|"store":"[^"]*"/g, '"store":""'));
 
-  test.runIf(isThorough)('--runs gives the same result as on one machine', async () => {
-    const line = [...buggy, '--time-limit', '1', '--seed', '1', '--runs', '45', '--keep-going', '--json', '--quiet'];
-    const here = await ftestHere(line, { cwd });
-    const there = await ftestHere([...line, '--queue', queue], { cwd });
+  async function untilBlockCompletes(): Promise<void> {
+    const { redis: connection } = await connectRedis(queue);
+    const eventFields = async () => (await connection.xrange(`bull:${queueName}:events`, '-', '+')).flat(2);
+    await expect.poll(eventFields, { interval: 10 }).toContain('completed');
+    connection.disconnect();
+  }
+
+  test('--runs gives the same result as on one machine, even if a worker is killed and Redis loses its data', async () => {
+    const line = [...buggy, '--time-limit', '1', '--seed', '1', '--runs', '85', '--keep-going', '--json', '--quiet'];
+    const here = await ftestHere(line, { cwd, oneCore: true });
+    const running = ftest([...line, '--queue', queue], { cwd, oneCore: true });
+    await untilBlockCompletes();
+    worker.kill('SIGKILL');
+    redis.kill('SIGKILL');
+    await once(redis, 'close');
+    redis = startRedis();
+    worker = await startWorker();
+    // This Redis is empty, so the block must have been sent again.
+    await untilBlockCompletes();
+    const there = await running;
     expect(there.code, there.stderr).toBe(1);
     expect(told(there.stdout)).toEqual(told(here.stdout));
   });
@@ -70,30 +86,6 @@ describe.skipIf(findProgram('redis-server') === undefined)('with a queue', () =>
       };
     };
     expect(found(there)).toEqual(found(here));
-  });
-
-  test.runIf(isThorough)('no run is lost or counted twice if a worker is killed and Redis loses its data', async () => {
-    const runs = '200';
-    let hasKilled = false;
-    const line = ['raft', '--nodes', '3', '--time-limit', '5', '--seed', '1', '--runs', runs, '--keep-going', '--json'];
-    const { code, stdout, stderr } = await ftest([...line, '--no-report', '--queue', queue], {
-      cwd,
-      onStderr(text) {
-        if (hasKilled || !/\d+ runs? done/.test(text)) return;
-        hasKilled = true;
-        worker.kill('SIGKILL');
-        redis.kill('SIGKILL');
-        void sleep(200).then(async () => {
-          redis = startRedis();
-          worker = await startWorker().catch(() => startWorker());
-        });
-      },
-    });
-    expect(hasKilled, stderr).toBe(true);
-    expect([code, JSON.parse(stdout)], stderr).toMatchObject([
-      0,
-      { valid: true, runs: Number(runs), seeds: [{ first: 1, last: Number(runs) }] },
-    ]);
   });
 
   test('Ctrl-C does not wait for remote workers', async () => {

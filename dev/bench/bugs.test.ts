@@ -1,6 +1,5 @@
 import { execaNode } from 'execa';
 import { expect, test } from 'vitest';
-import { isThorough } from '../testing/cases.ts';
 import { bugCases, tuningSubset } from './bug-cases.ts';
 import { root } from './measured.ts';
 
@@ -11,7 +10,7 @@ test('each name of the tuning subset is exactly one bug', () => {
   expect(names.sort()).toEqual(tuningSubset.toSorted());
 });
 
-test.runIf(isThorough)('the benchmark reports the search for a bug', async () => {
+test('the benchmark reports the search for a bug', async () => {
   const { exitCode, stdout } = await bench('commits-from-wait', '--seeds', '1', '--only', 'affected');
   expect(stdout).toMatch(/seed 1, [\d.]+ s, .* --bug commits-from-wait.*rest, named: 1 of 1 /s);
   expect(exitCode).toBe(0);

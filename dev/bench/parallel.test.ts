@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest';
 import { ftest } from '../../cli/testing/ftest.ts';
 import { encodeOp } from '../../history/jsonl.ts';
-import { isThorough } from '../testing/cases.ts';
 import { generateHistory } from './histories.ts';
 
 /** Builds a history with separate clients for each key. The first key must be large enough to start the workers. */
@@ -23,20 +22,16 @@ function historyOfKeys(sizes: readonly number[]): string {
   return [...lines, ...last].map((op, index) => encodeOp({ ...op, index })).join('\n');
 }
 
-test.runIf(isThorough)(
-  'one worker and two workers give the same verdict',
-  async () => {
-    const input = historyOfKeys([30_000, 500, 400, 300]);
-    const [one, two] = await Promise.all(
-      ['1', '2'].map(async (workers) => {
-        const args = ['check', '-', '--workload', 'cas-register', '--json', '--workers', workers];
-        const { stdout, code } = await ftest(args, { input });
-        const { parseMs, checkMs, ...verdict } = JSON.parse(stdout) as Record<string, unknown>;
-        return { code, verdict };
-      }),
-    );
-    expect(one).toMatchObject({ code: 1, verdict: { valid: false, evidence: { keys: 4, failures: [{ key: 3 }] } } });
-    expect(two).toEqual(one);
-  },
-  120_000,
-);
+test('one worker and two workers give the same verdict', async () => {
+  const input = historyOfKeys([30_000, 500, 400, 300]);
+  const [one, two] = await Promise.all(
+    ['1', '2'].map(async (workers) => {
+      const args = ['check', '-', '--workload', 'cas-register', '--json', '--workers', workers];
+      const { stdout, code } = await ftest(args, { input });
+      const { parseMs, checkMs, ...verdict } = JSON.parse(stdout) as Record<string, unknown>;
+      return { code, verdict };
+    }),
+  );
+  expect(one).toMatchObject({ code: 1, verdict: { valid: false, evidence: { keys: 4, failures: [{ key: 3 }] } } });
+  expect(two).toEqual(one);
+}, 120_000);

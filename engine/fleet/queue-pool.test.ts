@@ -1,6 +1,5 @@
 import { spawn } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { isThorough } from '../../dev/testing/cases.ts';
 import { closedPort } from '../../dev/testing/closed-port.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import { defaultSpec } from '../../harness/spec/spec.ts';
@@ -8,7 +7,7 @@ import { findProgram } from '../../runtime/installed.ts';
 import { startQueuePool } from './queue-pool.ts';
 import { connectRedis } from './redis.ts';
 
-test.skipIf(!isThorough || findProgram('redis-server') === undefined)(
+test.skipIf(findProgram('redis-server') === undefined)(
   'a Redis that refuses every write causes a warning',
   async () => {
     const port = await closedPort();

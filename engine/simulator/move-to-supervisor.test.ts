@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ftestHere } from '../../cli/testing/here.ts';
-import { isThorough } from '../../dev/testing/cases.ts';
+import { sampled } from '../../dev/testing/cases.ts';
 import { hasSupervisor } from '../../runtime/sim/linux/testing/machines.ts';
 import { folderWith } from '../../targets/real/databases/testing/target.ts';
 
@@ -37,7 +37,7 @@ async function expectRepeatable(cwd, { store, reproduce, history }) {
 }
 
 describe.skipIf(!hasSupervisor)('a program moves to the supervisor', () => {
-  const tested = Object.keys(needs).slice(0, isThorough ? undefined : 1) as (keyof typeof needs)[];
+  const tested = sampled(Object.keys(needs), 1) as (keyof typeof needs)[];
 
   test.each(tested)('if it calls %s, and its failure repeats', async (need) => {
     const cwd = projectWith(need);
@@ -55,7 +55,7 @@ describe.skipIf(!hasSupervisor)('a program moves to the supervisor', () => {
     ['app --runs 6', ({ firstFailure }) => firstFailure],
   ];
 
-  test.runIf(isThorough).each(searches)('in ftest %s', async (line, failureIn) => {
+  test.each(sampled(searches, 1))('in ftest %s', async (line, failureIn) => {
     const cwd = projectWith('child_process.execSync');
     const args = [...line.split(' '), '--runtime', 'sim', '--seed', '1', '--json'];
     const { stdout, stderr } = await ftestHere(args, { cwd, oneCore: true });

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { ftest, temporaryFolder } from '../../cli/testing/ftest.ts';
 import { ftestHere } from '../../cli/testing/here.ts';
-import { isThorough } from '../../dev/testing/cases.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
 
 const scratch = temporaryFolder();
@@ -80,14 +79,14 @@ function project() {
 const shared = project();
 
 async function json(line, cwd = shared, run = ftestHere) {
-  const { stdout, stderr } = await run([...line.split(' '), '--json'], { cwd });
+  const { stdout, stderr } = await run([...line.split(' '), '--json'], { cwd, oneCore: true });
   expect(stdout, stderr).not.toBe('');
   return JSON.parse(stdout);
 }
 
 const short = 'tally --runtime sim --rate 1000 --time-limit 0.005 --seed 1';
 
-test.runIf(isThorough)('a race is found, drawn, replayed in another process, and shrunk', async () => {
+test('a race is found, drawn, replayed in another process, and shrunk', async () => {
   const found = await json(`${short} --target-option bug=race`);
   expect(found).toMatchObject({ valid: false, code: { node: process.versions.node, files: 2 } });
   expect(found.checkers.determinism).toBeUndefined();
@@ -159,22 +158,19 @@ test('a silent leak is reported with the first difference', async () => {
   expect(checkers.determinism).toMatchObject({ valid: 'unknown', reason: mentioning('differ at line') });
 });
 
-test.runIf(isThorough)(
-  'an unknown newer release of Node runs with a warning, unless a start-up check fails',
-  async () => {
-    const runAfter = (name, code) => {
-      const preload = join(scratch, name);
-      writeFileSync(preload, `Object.defineProperty(process.versions, 'node', { value: '99.0.0' }); ${code}`);
-      const environment = { NODE_OPTIONS: `--require ${preload}` };
-      return ftest([...short.split(' '), '--no-report'], { cwd: shared, environment });
-    };
-    expect(await runAfter('same.cjs', '')).toMatchObject({ code: 0, stdout: mentioning('Node 99.0.0') });
-    expect(await runAfter('changed.cjs', `delete require('os').loadavg`)).toMatchObject({
-      code: 254,
-      stderr: mentioning('Node 99.0.0', 'loadavg'),
-    });
-  },
-);
+test('an unknown newer release of Node runs with a warning, unless a start-up check fails', async () => {
+  const runAfter = (name, code) => {
+    const preload = join(scratch, name);
+    writeFileSync(preload, `Object.defineProperty(process.versions, 'node', { value: '99.0.0' }); ${code}`);
+    const environment = { NODE_OPTIONS: `--require ${preload}` };
+    return ftest([...short.split(' '), '--no-report'], { cwd: shared, environment, oneCore: true });
+  };
+  expect(await runAfter('same.cjs', '')).toMatchObject({ code: 0, stdout: mentioning('Node 99.0.0') });
+  expect(await runAfter('changed.cjs', `delete require('os').loadavg`)).toMatchObject({
+    code: 254,
+    stderr: mentioning('Node 99.0.0', 'loadavg'),
+  });
+});
 
 test('the watchdog ends an endless loop', async () => {
   const args = [...short.split(' '), '--target-option', 'bug=loop'];

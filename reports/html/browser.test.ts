@@ -14,7 +14,7 @@ import { setFull } from '../../checkers/properties/set-full.ts';
 import { checkListAppend } from '../../checkers/transactional/list-append.ts';
 import { historyOfText } from '../../checkers/transactional/testing/transactions-of-text.ts';
 import { launchBrowser, whyNoBrowser } from '../../dev/testing/browser.ts';
-import { isThorough, sampled } from '../../dev/testing/cases.ts';
+import { sampled } from '../../dev/testing/cases.ts';
 import { History } from '../../history/history.ts';
 import { readHistory } from '../../history/read.ts';
 import { renderJunit } from '../ci/junit.ts';
@@ -450,7 +450,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     await page.close();
   });
 
-  test.runIf(isThorough)('a report of more than 100,000 ops embeds a sample and fetches the rest', async () => {
+  test('a report of more than 100,000 ops embeds a sample and fetches the rest', async () => {
     const sample = sampleRun({ ops: 200_000 });
     const history = History.from(sample.history.ops);
     const line = { timeNs: 0, node: 'n1', text: 'starts' };

@@ -6,7 +6,6 @@ import { casRegister } from '../../checkers/models/register.ts';
 import { historyOf } from '../../checkers/testing/history-of.ts';
 import { checkListAppend } from '../../checkers/transactional/list-append.ts';
 import { historyOfText } from '../../checkers/transactional/testing/transactions-of-text.ts';
-import { isThorough } from '../../dev/testing/cases.ts';
 import type { History } from '../../history/history.ts';
 import { longHistory } from '../testing/long-history.ts';
 import type { Drawing } from './drawing-data.ts';
@@ -189,7 +188,7 @@ describe('historyReport', () => {
     expect(html).not.toContain('\u202e');
   });
 
-  test.runIf(isThorough)('stays under 2 MB for any input', async () => {
+  test('stays under 2 MB for any input', async () => {
     let seed = 1;
     const noise = (): string => {
       let text = '';

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { bank } from '../../checkers/properties/bank.ts';
 import { checkListAppend } from '../../checkers/transactional/list-append.ts';
 import { historyOfText } from '../../checkers/transactional/testing/transactions-of-text.ts';
-import { isThorough } from '../../dev/testing/cases.ts';
 import { MessageLog } from '../../harness/recording/message-log.ts';
 import { History } from '../../history/history.ts';
 import { decodePage } from '../client/decode.ts';
@@ -215,7 +214,7 @@ describe('the embedded op columns', () => {
     ]);
   });
 
-  test.runIf(isThorough)('keep a page of 100,000 ops under 3 MB, including script and style', async () => {
+  test('keep a page of 100,000 ops under 3 MB, including script and style', async () => {
     const html = renderHtml(sampleRun({ ops: 100_000 }), {
       script: 'x'.repeat(90_000),
       style: 'y'.repeat(10_000),

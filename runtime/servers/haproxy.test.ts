@@ -1,6 +1,5 @@
 /** Tests when HAProxy is refused and how it appears in a history. */
 import { expect, test } from 'vitest';
-import { isThorough } from '../../dev/testing/cases.ts';
 import { createRegistry } from '../../engine/registry.ts';
 import { resolveTest } from '../../harness/spec/resolved-test.ts';
 import { defaultSpec } from '../../harness/spec/spec.ts';
@@ -59,9 +58,9 @@ test('is not listed as a node in explanations', () => {
 });
 
 const lack = whyNoNamespaces ?? (findProgram('haproxy') === undefined ? 'apt-get install haproxy' : undefined);
-if (isThorough && lack !== undefined) console.log(`skipped the run behind HAProxy: it needs ${lack}`);
+if (lack !== undefined) console.log(`skipped the run behind HAProxy: it needs ${lack}`);
 
-test.skipIf(!isThorough || lack !== undefined)('receives the load, but recovery is checked on each node', async () => {
+test.skipIf(lack !== undefined)('receives the load, but recovery is checked on each node', async () => {
   const { valid, seen, nodeChanges } = await runUntil(tinyRegister(), {
     runtime: () => namespaceRuntime({ program: '' }),
     spec: { runtime: 'namespace', nemesis: ['kill'], options },

@@ -1,7 +1,6 @@
 /** Runs shell scripts as test commands, against a counter whose additions read and then write through another node. */
 import { describe, expect, test } from 'vitest';
 import { ftestHere, rejection } from '../../cli/testing/here.ts';
-import { isThorough } from '../../dev/testing/cases.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import { folderWith } from '../../targets/real/databases/testing/target.ts';
 import { findProgram } from '../installed.ts';
@@ -82,18 +81,12 @@ describe.skipIf(!hasSupervisor || findProgram('curl') === undefined)('a test com
       violation('the count is 1'),
     ],
   ] as const;
-  const essential = [
-    "has the application's secrets",
-    'meets a server error',
-    'meets a network error',
-    'forces a lost update',
-  ];
 
-  test.each(endings.filter(([name]) => isThorough || essential.includes(name)))('%s', async (_, script, scenario) => {
+  test.each(endings)('%s', async (_, script, scenario) => {
     expect((await resultsOf(script)).checkers.scenario).toMatchObject(scenario);
   });
 
-  test.runIf(isThorough)('reports an assertion whatever its exit code', async () => {
+  test('reports an assertion whatever its exit code', async () => {
     const results = await resultsOf(`add; ftest /always '{"message": "in stock", "condition": false, "details": [3]}'`);
     expect(results).toMatchObject({
       valid: false,
@@ -106,7 +99,7 @@ describe.skipIf(!hasSupervisor || findProgram('curl') === undefined)('a test com
     expect(ended).toMatchObject(rejection('conflict', '--test', '--workload'));
   });
 
-  test.runIf(isThorough)('has findings that shrink, and that replay only with the command', async () => {
+  test('has findings that shrink, and that replay only with the command', async () => {
     const cwd = projectWith('ftest /prepare; add; ftest /prepared; ftest /eventually; count_is 1');
     const line = ['counter', ...command, '--runtime', 'sim', '--seed', '1', '--nemesis', 'kill', '--json'];
     const search = ['explore', ...line, '--workers', '1'];
@@ -116,7 +109,7 @@ describe.skipIf(!hasSupervisor || findProgram('curl') === undefined)('a test com
       rejection('missing-value', "--test 'sh test.sh'"),
     );
     const { shrunk, schedule } = JSON.parse(
-      (await ftestHere(['shrink', 'store/latest', ...command, '--json'], conditions)).stdout,
+      (await ftestHere(['shrink', 'store/latest', ...command, '--for=600', '--json'], conditions)).stdout,
     );
     expect(shrunk).toMatchObject({ faults: { kill: 1 }, checkers: { scenario: violation('the count is 0') } });
     const replayed = await ftestHere(['replay', shrunk.store, ...command, '--json'], conditions);

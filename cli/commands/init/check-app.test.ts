@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { isThorough } from '../../../dev/testing/cases.ts';
 import { mentioning } from '../../../dev/testing/error-with.ts';
 import { canSimulate, folderWith } from '../../../targets/real/databases/testing/target.ts';
 import { ftest } from '../../testing/ftest.ts';
@@ -7,7 +6,7 @@ import { ftest } from '../../testing/ftest.ts';
 const serve = (status: number) =>
   `require('http').createServer((_, reply) => reply.writeHead(${status}).end()).listen(process.env.PORT);`;
 const manifest = { 'package.json': '{ "dependencies": { "pg": "*" } }' };
-const check = (cwd: string) => ftest(['init', '--check'], { cwd });
+const check = (cwd: string) => ftest(['init', '--check'], { cwd, oneCore: true });
 
 describe.skipIf(!canSimulate)('init --check', () => {
   test('reports the obstacles of the schema, the application, and its worker at once, and passes after the edits', async () => {
@@ -33,7 +32,7 @@ describe.skipIf(!canSimulate)('init --check', () => {
     });
   });
 
-  test.runIf(isThorough)('reports a server error, and a database without tables', async () => {
+  test('reports a server error, and a database without tables', async () => {
     expect(
       await check(folderWith({ ...manifest, 'server.js': `console.log('no license'); ${serve(500)}` })),
     ).toMatchObject({

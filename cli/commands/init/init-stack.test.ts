@@ -8,7 +8,6 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { isThorough } from '../../../dev/testing/cases.ts';
 import { mentioning } from '../../../dev/testing/error-with.ts';
 import { findCompose } from '../../../runtime/compose/command.ts';
 import { temporaryFolder } from '../../testing/ftest.ts';
@@ -102,11 +101,13 @@ const commands = {
   javascript: () => [process.execPath, template('client.mjs')],
   python: () => ['python3', template('client.py')],
   go() {
-    execFileSync('go', ['build', '-o', join(root, 'client'), template('client.go')]);
+    // A new machine must compile net/http too, which is quicker without optimization, debug information, and C.
+    const args = ['build', '-gcflags=all=-N -l -dwarf=false', '-o', join(root, 'client'), template('client.go')];
+    execFileSync('go', args, { env: { ...process.env, CGO_ENABLED: '0', GOGC: '400' } });
     return [join(root, 'client')];
   },
 };
-const canRun = { javascript: true, python: has('python3'), go: isThorough && has('go') };
+const canRun = { javascript: true, python: has('python3'), go: has('go') };
 
 test.for(Object.keys(commands))(
   'the %s client reports fail only if nothing can have happened',

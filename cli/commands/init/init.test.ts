@@ -5,10 +5,10 @@ import { PassThrough } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { isThorough } from '../../../dev/testing/cases.ts';
 import { mentioning } from '../../../dev/testing/error-with.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import { ftest, temporaryFolder } from '../../testing/ftest.ts';
+import { withEnoughTime } from '../../testing/enough-time.ts';
+import { temporaryFolder } from '../../testing/ftest.ts';
 import { ftestHere, rejection } from '../../testing/here.ts';
 import { askFor } from './init-questions.ts';
 
@@ -34,17 +34,20 @@ test('the generated state machine passes the printed command', async () => {
   expect([run.code, run.stdout], run.stderr).toEqual([0, expect.stringMatching(/^valid[\s\S]*my-protocol/)]);
 });
 
-test.runIf(isThorough)('the generated service config passes the printed command', async () => {
+test('the generated service config passes the printed command', async () => {
   const cwd = folderWith('service');
   const server = fileURLToPath(new URL('../../testing/http-register.js', import.meta.url));
   const command = `${shellWord(process.execPath)} ${shellWord(server)}`;
   const { code, stdout, stderr } = await ftestHere(['init', '--command', command, '--port', '7001'], { cwd });
   expect(code, stderr).toBe(0);
   expect(stdout).not.toContain('Defaults');
-  const run = await ftest([...printedCommand(stdout), '--time-limit', '4'], { cwd });
-  // On a busy machine, a fault may be injected too late, which makes the run unknown.
+  const line = [...printedCommand(stdout), '--time-limit', '2', '--op-timeout', '1', '--no-report'];
+  const passed = /my-service.*✓ linearizable.*✓ recovery/s;
+  // So short a run is unknown if one of its faults was not injected in time.
+  const isEnough = ({ code, stdout }) => code !== 2 || passed.test(stdout);
+  const run = await withEnoughTime(line, (args) => ftestHere(args, { cwd }), isEnough);
   expect([0, 2], run.stderr).toContain(run.code);
-  expect(run.stdout).toMatch(/my-service[\s\S]*✓ linearizable[\s\S]*✓ recovery/);
+  expect(run.stdout).toMatch(passed);
 });
 
 test.each(['ftest.config.ts', 'ftest.config.mjs', 'faults.test.ts'])('does not overwrite %s', async (name) => {

@@ -5,7 +5,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test, vi } from 'vitest';
-import { isThorough } from '../../../dev/testing/cases.ts';
 import { errorWith, mentioning } from '../../../dev/testing/error-with.ts';
 import { expectValid } from '../../../dev/testing/verdicts.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
@@ -378,7 +377,7 @@ const composed = (system: ContainerSystem, nemesis: readonly string[], until: Re
     until,
   });
 
-test.skipIf(!isThorough || whyNoDocker !== undefined)(
+test.skipIf(whyNoDocker !== undefined)(
   'each service is probed for readiness on its own port, even after a kill',
   async () => {
     const { docker } = await connectEngine();

@@ -85,7 +85,7 @@ describe.skipIf(whyNoDocker !== undefined)('a third-party system', () => {
     });
   };
 
-  test.runIf(isThorough)('is invalid if it loses acknowledged writes in a kill', async () => {
+  test('is invalid if it loses acknowledged writes in a kill', async () => {
     const { checkers } = await run(
       // A user other than root must be able to write to the volume.
       tinyRegister({}, { user: '1000:1000' }),
@@ -120,7 +120,7 @@ describe.skipIf(whyNoDocker !== undefined)('a third-party system', () => {
     );
   });
 
-  test.runIf(isThorough)('times out with the reason and the end of the log if a node never becomes ready', async () => {
+  test('times out with the reason and the end of the log if a node never becomes ready', async () => {
     const now = performance.now.bind(performance);
     const twoMinutesOn = vi.spyOn(performance, 'now');
     const never = tinyRegister({
@@ -158,7 +158,7 @@ describe.skipIf(whyNoDocker !== undefined)('a third-party system', () => {
     expect({ valid, interrupted }).toEqual({ valid: 'unknown', interrupted: true });
   });
 
-  test.runIf(isThorough)('reports why its setup failed', async () => {
+  test('reports why its setup failed', async () => {
     const unwilling = tinyRegister({ setUp: () => Promise.reject(new Error('no room')) });
     await expect(run(unwilling, { nodes: 1 })).rejects.toThrow(/tiny-register.*no room$/);
   });
@@ -239,14 +239,15 @@ describe.skipIf(whyNoDocker !== undefined)('a third-party system', () => {
     await expect(imageWith('20', ['sh', '-c', ':'])).rejects.toThrow(/could not pull.*does not run/);
   });
 
-  test.runIf(isThorough)('reports an image that cannot be found', async () => {
-    const nowhere = tinyRegister({}, { image: { image: 'localhost:1/ftest-nowhere:1' } });
-    await expect(run(nowhere, { nodes: 1 })).rejects.toThrow(/localhost:1\/ftest-nowhere:1.*could not pull/);
+  test('reports an image that cannot be found', async () => {
+    const offline = Object.assign(Object.create(docker), { pull: () => Promise.reject(new Error('no such host')) });
+    const imageOf = (source) => ensureImageOf(offline, source, () => {});
+    const image = 'localhost:1/ftest-nowhere:1';
+    await expect(imageOf({ image })).rejects.toThrow(/localhost:1\/ftest-nowhere:1.*could not pull.*no such host/);
+    const programs = [{ name: 'ftest-none', toHaveIt: 'write it' }];
+    await expect(imageOf({ programs, official: image })).rejects.toThrow(/could not pull.*write it$/);
     const without = tinyRegister({}, { image: { programs: [{ name: 'ftest-none', debianPackage: 'none-server' }] } });
     await expect(run(without, { nodes: 1 })).rejects.toThrow(/apt-get install none-server.*--image/);
-    const programs = [{ name: 'ftest-none', toHaveIt: 'write it' }];
-    const official = tinyRegister({}, { image: { programs, official: 'localhost:1/ftest-nowhere:1' } });
-    await expect(run(official, { nodes: 1 })).rejects.toThrow(/could not pull.*write it$/);
   });
 
   test('refuses the faults that it does not support', async () => {

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { isThorough } from '../../../dev/testing/cases.ts';
 import type { Link } from '../../../harness/spec/fault.ts';
 import { newRunLabels, runLabel } from '../../os/labels.ts';
 import { Network } from '../../pods/network.ts';
@@ -183,24 +182,21 @@ describe.skipIf(whyNoDocker !== undefined)('delay proxies', () => {
     expect(proxy.Config.User).toBe('7001:7001');
   });
 
-  test.runIf(isThorough)(
-    'detect that a delay has no effect, even if its jitter allows some fast round trips',
-    async () => {
-      await proxies.delay([link('n1', 'n2')], { timeMs: 100, jitterMs: 100 });
-      await proxies.restore();
-      const { pod } = nodes.get('n1') as Node;
-      const redirections = await pod.run('nft list table ip ftest-proxies; nft delete table ip ftest-proxies');
-      // The delay must exceed any that a busy machine causes.
-      for (const jitterMs of [0, 2000, 2500]) {
-        await expect(proxies.delay([link('n1', 'n2')], { timeMs: 2000, jitterMs })).rejects.toThrow(
-          /round trip.*n[12].*n[12].*2000 ms/,
-        );
-      }
-      await pod.feed('nft -f -', `${redirections}\n`);
-    },
-  );
+  test('detect that a delay has no effect, even if its jitter allows some fast round trips', async () => {
+    await proxies.delay([link('n1', 'n2')], { timeMs: 100, jitterMs: 100 });
+    await proxies.restore();
+    const { pod } = nodes.get('n1') as Node;
+    const redirections = await pod.run('nft list table ip ftest-proxies; nft delete table ip ftest-proxies');
+    // The delay must exceed any that a busy machine causes.
+    for (const jitterMs of [0, 2000, 2500]) {
+      await expect(proxies.delay([link('n1', 'n2')], { timeMs: 2000, jitterMs })).rejects.toThrow(
+        /round trip.*n[12].*n[12].*2000 ms/,
+      );
+    }
+    await pod.feed('nft -f -', `${redirections}\n`);
+  });
 
-  test.runIf(isThorough)('detect a blocked link that should be open', async () => {
+  test('detect a blocked link that should be open', async () => {
     await network.partition([link('n1', 'n2'), link('n2', 'n1')]);
     await expect(proxies.delay([link('n1', 'n2')], { timeMs: 10, jitterMs: 0 })).rejects.toThrow(
       /no response.*n[12].*n[12]/,

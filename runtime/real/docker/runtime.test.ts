@@ -8,7 +8,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { isThorough } from '../../../dev/testing/cases.ts';
 import { expectValid } from '../../../dev/testing/verdicts.ts';
 import { raft } from '../../../targets/reference/raft/system.ts';
 import { runLabel } from '../../os/labels.ts';
@@ -93,7 +92,7 @@ describe.skipIf(whyNoDocker !== undefined)('in containers', () => {
     expectValid({ valid, checkers });
   });
 
-  test.runIf(isThorough)('state machines run in a custom image, regardless of its entrypoint and user', async () => {
+  test('state machines run in a custom image, regardless of its entrypoint and user', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'ftest-dockerfile-'));
     const dockerfile = join(folder, 'Dockerfile');
     const words = 'ENV PATH=/elsewhere:/bin\nUSER 1000\nENTRYPOINT ["/none"]\nCMD ["none"]\n';
@@ -179,7 +178,7 @@ describe.skipIf(whyNoDocker !== undefined)('in containers', () => {
     expect(await ownRuns()).toEqual(new Set());
   });
 
-  test.runIf(isThorough)('a failed cleanup before or after a run is reported but does not fail the run', async () => {
+  test('a failed cleanup before or after a run is reported but does not fail the run', async () => {
     vi.mocked(remove).mockRejectedValueOnce(new DockerFailed('Docker could not remove a network: too busy'));
     const Image = await ensureNodeImage(docker);
     const Cmd = [nodeBinary, '-e', 'setInterval(() => {}, 1000)'];
@@ -204,7 +203,7 @@ describe.skipIf(whyNoDocker !== undefined)('in containers', () => {
     ]);
   });
 
-  test.runIf(isThorough)('an unsupported fault is refused with its reason, even if the cleanup fails too', async () => {
+  test('an unsupported fault is refused with its reason, even if the cleanup fails too', async () => {
     const nothing = { containers: 0, volumes: 0, networks: 0 };
     vi.mocked(remove).mockResolvedValueOnce(nothing).mockRejectedValueOnce(new DockerFailed('too busy'));
     const runtime = await puppetRuntime();
@@ -217,7 +216,7 @@ describe.skipIf(whyNoDocker !== undefined)('in containers', () => {
     for (const each of await ownRuns()) await remove(docker, belongsToRun(each));
   });
 
-  test.runIf(isThorough)('a kept run stays up and prints how to inspect it', async () => {
+  test('a kept run stays up and prints how to inspect it', async () => {
     let words = '';
     const kept = (said: string): void => {
       words = said;

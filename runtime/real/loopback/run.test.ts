@@ -3,7 +3,6 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { isThorough } from '../../../dev/testing/cases.ts';
 import { errorWith } from '../../../dev/testing/error-with.ts';
 import { expectValid, reasonsOf } from '../../../dev/testing/verdicts.ts';
 import { findProgram } from '../../installed.ts';
@@ -81,7 +80,7 @@ test('a node that cannot start reports the reason', async () => {
   );
 });
 
-test.skipIf(!isThorough || findProgram('setsid') === undefined)(
+test.skipIf(findProgram('setsid') === undefined)(
   'a detached server that faults cannot reach ends the run',
   async () => {
     // The detached server exits when its folder is removed.

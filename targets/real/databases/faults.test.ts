@@ -2,7 +2,7 @@
 
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { isThorough } from '../../../dev/testing/cases.ts';
+import { sampled } from '../../../dev/testing/cases.ts';
 import { errorWith } from '../../../dev/testing/error-with.ts';
 import { expectValid } from '../../../dev/testing/verdicts.ts';
 import { createRegistry } from '../../../engine/registry.ts';
@@ -61,17 +61,23 @@ describe.skipIf(!canSimulate)('in the simulator', () => {
   describe.for(['db', 'cache'])('the database %s', (store) => {
     const only = { [store]: databases[store] };
 
-    test.for([
+    const outages = [
       ['kill', 'start', `kill ${store}`, `start ${store}`],
       ['pause', 'resume', `pause ${store}`, `resume ${store}`],
       ['partition', 'heal', `cut app from ${store}`, 'heal'],
       ['lose-unfsynced', 'start', `lose-unfsynced ${store}`, `start ${store}`],
       ['lose-response', 'restore-packets', `lose-response app>${store} 100 %`, 'restore-packets'],
-    ])('is unavailable from %s until %s, and keeps its data', async ([start, end, fault, undo]) => {
-      const { results, history } = await runWith(targetWith(only, store), [`at 1 s ${fault}`, `at 2 s ${undo}`]);
-      expectValid(results);
-      expectOutage(history.ops(), start, end);
-    });
+    ];
+
+    // Redis starts much more quickly, so it gets every fault.
+    test.for(store === 'db' ? sampled(outages, 2) : outages)(
+      'is unavailable from %s until %s, and keeps its data',
+      async ([start, end, fault, undo]) => {
+        const { results, history } = await runWith(targetWith(only, store), [`at 1 s ${fault}`, `at 2 s ${undo}`]);
+        expectValid(results);
+        expectOutage(history.ops(), start, end);
+      },
+    );
 
     test('loses acknowledged writes in a power failure if it does not sync them', async () => {
       const settings = store === 'db' ? { fsync: false } : { appendfsync: 'no' };
@@ -99,11 +105,14 @@ describe.skipIf(!canSimulate)('in the simulator', () => {
 const isAvailable = { sim: canSimulate, process: true, namespace: !whyNoNamespaces, docker: !whyNoDocker };
 
 describe.for(Object.keys(isAvailable))('in the runtime %s', (name) => {
-  test.skipIf(!hasServers || !isAvailable[name]).for([
+  const faults = [
     ['kill', 'db', 'kill', 'start'],
     ['partition', 'app:db', 'partition', 'heal'],
-  ])('--%s %s interrupts the service', async ([nemesis, aim, start, end], { skip }) => {
-    skip(!isThorough && name !== 'sim');
+  ];
+  const tested = name === 'sim' ? faults : sampled(faults, 1);
+  const canRun = hasServers && isAvailable[name];
+
+  test.runIf(canRun).for(tested)('--%s %s interrupts the service', async ([nemesis, aim, start, end]) => {
     const { seen, ...results } = await runUntil(targetWith(databases, 'db'), {
       runtime: createRegistry({ isLocal: true }).runtimes.get(name),
       spec: {

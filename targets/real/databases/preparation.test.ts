@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { isThorough } from '../../../dev/testing/cases.ts';
 import { errorWith, mentioning } from '../../../dev/testing/error-with.ts';
 import { usingPostgres } from '../../../harness/sql/postgres-client.ts';
 import { cacheFolder } from '../../../harness/support/cache-folder.ts';
@@ -69,7 +68,7 @@ describe.for(['sim', 'process'])('in the runtime %s', (runtime) => {
       expect(entries.includes('private-argument')).toBe(false);
     });
 
-    test.runIf(isThorough || runtime === 'sim')('is migrated again only if an input has changed', async () => {
+    test('is migrated again only if an input has changed', async () => {
       const script = (name) => `psql "$DATABASE_URL" -c "CREATE TABLE t AS SELECT '${name}', clock_timestamp()"`;
       const folder = folderWith({ 'migrations/run.sh': script('first') });
       process.chdir(folder);
@@ -94,28 +93,23 @@ describe.skipIf(!canSimulate)('preparation', () => {
     expect(rows).toEqual([[db.role, 'é', 0]]);
   });
 
-  test.runIf(isThorough)(
-    'records the files and warns about a bypassed policy, even if the data is cached',
-    async () => {
-      const schema = folderWith({ 'V1__a.sql': tenants, 'U1__a.sql': 'DROP TABLE notes' });
-      for (const noticeCount of [1, 0]) {
-        const events = [];
-        const target = targetWith({ db: { kind: 'postgres', schema } });
-        const { results } = await run({
-          target,
-          nodes: 1,
-          seed: 1,
-          timeLimitMs: 10,
-          onProgress: (event) => events.push(event),
-        });
-        expect(results.databases).toEqual([
-          { node: 'db1', schemaFiles: [join(schema, 'V1__a.sql')], tools: ['Flyway'] },
-        ]);
-        expect(results.warnings).toContainEqual(mentioning('superuser', 'notes'));
-        expect(events.filter(({ message }) => message?.includes(schema))).toHaveLength(noticeCount);
-      }
-    },
-  );
+  test('records the files and warns about a bypassed policy, even if the data is cached', async () => {
+    const schema = folderWith({ 'V1__a.sql': tenants, 'U1__a.sql': 'DROP TABLE notes' });
+    for (const noticeCount of [1, 0]) {
+      const events = [];
+      const target = targetWith({ db: { kind: 'postgres', schema } });
+      const { results } = await run({
+        target,
+        nodes: 1,
+        seed: 1,
+        timeLimitMs: 10,
+        onProgress: (event) => events.push(event),
+      });
+      expect(results.databases).toEqual([{ node: 'db1', schemaFiles: [join(schema, 'V1__a.sql')], tools: ['Flyway'] }]);
+      expect(results.warnings).toContainEqual(mentioning('superuser', 'notes'));
+      expect(events.filter(({ message }) => message?.includes(schema))).toHaveLength(noticeCount);
+    }
+  });
 
   test('names the file and line of an error', async () => {
     const cases = [
@@ -159,7 +153,7 @@ describe.skipIf(!canSimulate)('preparation', () => {
     });
   });
 
-  test.runIf(isThorough)("extendTarget changes a database's settings, and can drop another database", async () => {
+  test("extendTarget changes a database's settings, and can drop another database", async () => {
     const databases = {
       db: { kind: 'postgres', settings: { default_transaction_isolation: 'repeatable read' } },
       cache: { kind: 'redis', settings: { maxmemory: '1mb', save: '60 5', appendonly: false } },

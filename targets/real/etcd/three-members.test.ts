@@ -4,7 +4,6 @@ import { linearizable } from '../../../checkers/linearizable/linearizable.ts';
 import { fencedMutex } from '../../../checkers/models/mutex.ts';
 import { type LockOwnershipVerdict, lockOwnership } from '../../../checkers/properties/lock-ownership.ts';
 import { listAppend } from '../../../checkers/transactional/list-append.ts';
-import { isThorough } from '../../../dev/testing/cases.ts';
 import type { SystemClient } from '../../../harness/systems/container-system.ts';
 import type { ServiceOp } from '../../../node-contract/service.ts';
 import type { MicroOp } from '../../../node-contract/services/txn.ts';
@@ -107,7 +106,7 @@ describe.skipIf(etcdBinary === undefined)('three etcd members', () => {
     expect(linearizable({ model: fencedMutex() }).check(recorder.history)).toMatchObject({ valid: true });
   });
 
-  test.runIf(isThorough)('keep transactions strictly serializable while the leader is killed', async () => {
+  test('keep transactions strictly serializable while the leader is killed', async () => {
     const recorder = new Recorder();
     const leader = await cluster.leader();
     let count = 0;

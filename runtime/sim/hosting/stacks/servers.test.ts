@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { copyFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { isThorough, sized } from '../../../../dev/testing/cases.ts';
+import { isThorough, numRuns } from '../../../../dev/testing/cases.ts';
 import { fromTwoUnpackings, imageCases, shopConfig } from '../../../../dev/testing/images/unpackings.ts';
+import { casesIf } from '../../../../dev/testing/outside.ts';
 import { expectValid } from '../../../../dev/testing/verdicts.ts';
 import { defineScenario, defineTarget, races, replay, run } from '../../../../index.ts';
 import { folderWith, untilFindings } from '../../../../targets/real/databases/testing/target.ts';
@@ -14,16 +15,17 @@ const common = () => ({ runtime: 'sim', seed: 1, store: folderWith({}), report: 
 const allImages = Object.values(imageCases).flatMap(({ images }) => images);
 
 describe.runIf(canSimulateImages('musl', 'glibc', ...allImages))('images of servers', () => {
-  test.each(isThorough ? Object.keys(imageCases) : ['etcd'])(
-    '%s repeats its runs after another unpacking',
-    async (name) => {
-      const runs = sized(2, 20);
-      const [first, second] = await fromTwoUnpackings(imageCases[name], runs);
-      expect(new Set(first.digests).size).toBe(runs);
-      expect(first.faults).toBeGreaterThan(0);
-      expect(second).toMatchObject({ digests: first.digests, failures: [] });
-    },
+  const others = casesIf(isThorough, 'other than etcd repeat their runs', () =>
+    Object.keys(imageCases).filter((name) => name !== 'etcd'),
   );
+
+  test.each(['etcd', ...others])('%s repeats its runs after another unpacking', async (name) => {
+    const runs = Math.min(20, Math.ceil(numRuns / 60));
+    const [first, second] = await fromTwoUnpackings(imageCases[name], runs);
+    expect(new Set(first.digests).size).toBe(runs);
+    expect(first.faults).toBeGreaterThan(0);
+    expect(second).toMatchObject({ digests: first.digests, failures: [] });
+  });
 
   test('a JVM serves a workload', async () => {
     const [image] = await archivesOf('zookeeper');

@@ -4,7 +4,6 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { isThorough } from '../../../../dev/testing/cases.ts';
 import { errorWith } from '../../../../dev/testing/error-with.ts';
 import { pathsIn } from '../../../../dev/testing/outside.ts';
 import { useCluster } from '../testing/cluster.ts';
@@ -158,7 +157,7 @@ describe.each([...compilers, 'no compiler'])('TypeScript with %s', (compiler) =>
     expect(first).toMatch(/SyntaxError.*main.ts:2/s);
   });
 
-  test.runIf(isThorough)('a changed constant reaches the files that inline it', async () => {
+  test('a changed constant reaches the files that inline it', async () => {
     writeFileSync(join(folder, 'user.ts'), `import { E } from './constants'; console.log(E.A)`);
     for (const value of ['1', '22']) {
       writeFileSync(join(folder, 'constants.ts'), `export const enum E { A = ${value} }`);
