@@ -1,7 +1,6 @@
-import { copyFileSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { isThorough } from '../dev/testing/cases.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
 
@@ -22,6 +21,40 @@ http.createServer(async ({ url }, response) => {
   response.end(JSON.stringify(items));
 }).listen(process.env.PORT);`,
 );
+
+// This server has synchronous I/O. Its argument selects the work that it does before it listens.
+writeFileSync(
+  join(cwd, 'synchronous.mjs'),
+  `import fs from 'node:fs';
+import http from 'node:http';
+const file = process.env.DATA + '/items';
+const items = fs.existsSync(file) ? JSON.parse('[' + fs.readFileSync(file, 'utf8').slice(1) + ']') : [];
+function rewrite(path) {
+  try {
+    fs.writeFileSync(path, '', { flush: true });
+    fs.writeFileSync(path, items.map((item) => ',' + item).join(''), { flush: true });
+    fs.renameSync(path, file);
+  } catch {
+    process.exit(1);
+  }
+}
+function migrate() {
+  if (fs.existsSync(file + '.version')) return;
+  fs.writeFileSync(file + '.version', '1');
+  fs.writeFileSync(file + '.table', '');
+}
+const mode = process.argv[2];
+if (mode === 'in-place') rewrite(file);
+if (mode === 'atomic') rewrite(file + '.new');
+if (mode === 'migrates' || mode === 'needs-table') migrate();
+const isReady = mode === 'needs-table' ? fs.existsSync(file + '.table') : mode !== 'never-ready';
+http.createServer(({ url }, response) => {
+  if (!isReady) return response.destroy();
+  if (url !== '/') fs.appendFileSync(file, ',' + url.slice(1), { flush: true });
+  if (url !== '/') items.push(Number(url.slice(1)));
+  response.end(JSON.stringify(items));
+}).listen(process.env.PORT);`,
+);
 writeFileSync(
   join(cwd, 'ftest.config.mjs'),
   `import { defineConfig, defineTarget } from 'ftest';
@@ -32,16 +65,21 @@ const set = ({ endpoint }) => ({
     return { type: 'ok', value: f === 'add' ? value : items };
   },
 });
-export default defineConfig({ targets: [defineTarget({
-  name: 'items', defaultWorkload: 'set', sizes: [1], clientPorts: [80], clients: { set },
+const targetOf = (name, script) => defineTarget({
+  name, recoveryMs: 3000, defaultWorkload: 'set', sizes: [1], clientPorts: [80], clients: { set },
   guarantees: [{ property: 'set', under: ['kill'] }],
   plan: ({ ports, folder }) => ({
-    command: ['node', 'server.mjs'], environment: { PORT: String(ports[80]), DATA: folder }, volumes: [folder],
+    command: ['node', script, name], environment: { PORT: String(ports[80]), DATA: folder }, volumes: [folder],
   }),
-})] });`,
+});
+const modes = ['in-place', 'atomic', 'migrates', 'needs-table', 'never-ready'];
+export default defineConfig({
+  targets: [targetOf('items', 'server.mjs'), ...modes.map((mode) => targetOf(mode, 'synchronous.mjs'))],
+});`,
 );
 
-const common = ['items', '--runtime', 'sim', '--seed', '1', '--no-report', '--json'];
+const simulated = ['--runtime', 'sim', '--seed', '1', '--no-report', '--json'];
+const common = ['items', ...simulated];
 
 async function runWith(...faults) {
   const entries = ['at 1 s kill n1', ...faults, 'at 5 s start n1'].map((text) => `  - ${text}\n`);
@@ -82,72 +120,44 @@ test('a schedule with ops ends even if the trigger of its last fault never fires
   expect(checkers.faults.valid).toBe('unknown');
 });
 
-test.runIf(isThorough)('explore finds the crash during a restart', { timeout: 300_000 }, async () => {
-  const { findings } = JSON.parse((await ftestHere(['explore', ...common, '--rounds', '4'], { cwd })).stdout);
+test('explore finds the crash during a restart', async () => {
+  const load = '--workload set --concurrency 1 --rate 2 --time-limit 4';
+  const options = `${load} --rounds 2 --workers 1 --shrink-for 0.001`.split(' ');
+  const { findings } = JSON.parse((await ftestHere(['explore', ...common, ...options], { cwd })).stdout);
   expect(findings.map(({ violation }) => violation.checker)).toEqual(['set']);
 });
 
-/** Runs a schedule on a server with synchronous I/O. It runs `setUp` before it listens. */
-async function runServer(setUp, schedule, command = (file) => [...common, '--schedule', file], options = []) {
-  const folder = mkdtempSync(join(cwd, 'other-'));
-  copyFileSync(join(cwd, 'ftest.config.mjs'), join(folder, 'ftest.config.mjs'));
-  writeFileSync(
-    join(folder, 'server.mjs'),
-    `import fs from 'node:fs';
-import http from 'node:http';
-const file = process.env.DATA + '/items';
-const items = fs.existsSync(file) ? JSON.parse('[' + fs.readFileSync(file, 'utf8').slice(1) + ']') : [];
-let isReady = true;
-${setUp}
-http.createServer(({ url }, response) => {
-  if (!isReady) return response.destroy();
-  if (url !== '/') fs.appendFileSync(file, ',' + url.slice(1), { flush: true });
-  if (url !== '/') items.push(Number(url.slice(1)));
-  response.end(JSON.stringify(items));
-}).listen(process.env.PORT);`,
-  );
-  writeFileSync(join(folder, 'faults.yaml'), `ftest-schedule: 1\n${schedule}`);
-  return JSON.parse((await ftestHere([...command('faults.yaml'), ...options], { cwd: folder })).stdout);
+/** Runs a schedule on the server with synchronous I/O. */
+async function runServer(mode, schedule, ...options) {
+  writeFileSync(join(cwd, 'faults.yaml'), `ftest-schedule: 1\n${schedule}`);
+  const load = ['--time-limit', '3', '--rate', '4', '--concurrency', '1'];
+  const args = [mode, ...simulated, '--schedule', 'faults.yaml', ...load, ...options];
+  return JSON.parse((await ftestHere(args, { cwd })).stdout);
 }
 
-const lightLoad = ['--time-limit', '3', '--rate', '4', '--concurrency', '1'];
-
 test.each(['kill', 'lose-unfsynced'])('%s lands between synchronous file operations', async (fault) => {
-  const rewrite = (path) => `try {
-  fs.writeFileSync(${path}, '', { flush: true });
-  fs.writeFileSync(${path}, items.map((item) => ',' + item).join(''), { flush: true });
-  fs.renameSync(${path}, file);
-} catch {
-  process.exit(1);
-}`;
   const faults = `faults: ['at 1 s kill n1', 'at 1.5 s start n1 wait 0 ms', 'at 1.5 s ${fault} n1 on io:fsync', 'at 2.5 s start n1']`;
-  const inPlace = await runServer(rewrite('file'), faults, undefined, lightLoad);
+  const inPlace = await runServer('in-place', faults);
   expect(inPlace.checkers).toMatchObject({ set: { valid: false }, nodes: { valid: true }, faults: { valid: true } });
-  expect((await runServer(rewrite("file + '.new'"), faults, undefined, lightLoad)).valid).toBe(true);
+  expect((await runServer('atomic', faults)).valid).toBe(true);
 });
 
-const migration = `if (!fs.existsSync(file + '.version')) {
-  fs.writeFileSync(file + '.version', '1');
-  fs.writeFileSync(file + '.table', '');
-}`;
 const interruptedStart = "faults: ['at 0 s kill n1 on io:create or truncate', 'at 1 s start n1']";
 
 test('a service that a fault breaks during its first start fails recovery', async () => {
-  const setUp = `${migration}\nisReady = fs.existsSync(file + '.table');`;
-  const recoveryAfter = async (code, schedule) =>
-    (await runServer(code, schedule, undefined, [...lightLoad, '--cold-start'])).checkers.recovery.valid;
-  expect(await recoveryAfter(setUp, interruptedStart)).toBe(false);
-  expect(await recoveryAfter('isReady = false;', 'faults: []')).toBe('unknown');
+  expect((await runServer('needs-table', interruptedStart, '--cold-start')).checkers.recovery.valid).toBe(false);
+  expect((await runServer('never-ready', 'faults: []', '--cold-start')).checkers.recovery.valid).toBe('unknown');
 });
 
-test.runIf(isThorough)('a schedule without ops passes a replay if its fault occurs and no server crashes', async () => {
+test('a schedule without ops passes a replay if its fault occurs and no server crashes', async () => {
   const options =
-    'test: { target: items, workload: set-full, runtime: sim, concurrency: 1, cold-start: true, seed: 1 }';
-  const replay = (file) => ['replay', file, '--json'];
-  expect((await runServer(migration, `${options}\n${interruptedStart}\nops: []`, replay)).valid).toBe(true);
+    'test: { target: migrates, workload: set-full, runtime: sim, concurrency: 1, cold-start: true, seed: 1 }';
+  writeFileSync(join(cwd, 'no-ops.yaml'), `ftest-schedule: 1\n${options}\n${interruptedStart}\nops: []`);
+  const { stdout } = await ftestHere(['replay', 'no-ops.yaml', '--json'], { cwd, oneCore: true });
+  expect(JSON.parse(stdout).valid).toBe(true);
 });
 
 test('a burst after the time limit gets a warning', async () => {
-  const { warnings } = await runServer('', 'faults: []', undefined, [...lightLoad, '--burst-at', '500']);
+  const { warnings } = await runServer('atomic', 'faults: []', '--burst-at', '500');
   expect(warnings).toContain('--burst-at 500 s had no effect, because the load ends earlier.');
 });

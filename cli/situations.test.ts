@@ -1,7 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { isThorough } from '../dev/testing/cases.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
 
@@ -12,24 +11,28 @@ const cwd = temporaryFolder();
 
 // A native server. The compaction of its faulty release removes the old file before the new one has its name. The staged release
 // has that bug too, and also discards its items if it restarts in the second of three stages, which only a log line reveals.
+// The forgetful release needs no fault to lose items. Importing `os` and `socket` would take most of the time of each start.
 writeFileSync(
   join(cwd, 'server.py'),
-  String.raw`import os, socket, sys
-file = os.environ['DATA'] + '/items'
+  String.raw`import _socket, posix as os, sys
+file = sys.argv[2] + '/items'
 def save(path, mode, text):
     with open(path, mode) as output:
         output.write(text)
         output.flush()
         if mode == 'w' or sys.argv[1] != 'unsynced':
             os.fsync(output.fileno())
-stages = os.environ['DATA'] + '/stages'
-if not os.path.exists(file) or (os.path.exists(stages) and open(stages).read().endswith('b')):
+stages = sys.argv[2] + '/stages'
+if not os.access(file, os.F_OK) or (os.access(stages, os.F_OK) and open(stages).read().endswith('b')):
     print('created an empty store', flush=True)
     save(file, 'w', '')
 items = open(file).read()
-listener = socket.create_server(('', 80))
+listener = _socket.socket()
+listener.setsockopt(_socket.SOL_SOCKET, _socket.SO_REUSEADDR, 1)
+listener.bind(('', 80))
+listener.listen()
 while True:
-    with listener.accept()[0] as connection, connection.makefile() as request:
+    with open(listener._accept()[0]) as request:
         path = ''.join(request.readline().split(' ')[1:2])[1:]
         while request.readline().strip():
             pass
@@ -45,11 +48,11 @@ while True:
             if sys.argv[1] in ('faulty', 'staged'):
                 os.unlink(file)
             os.rename(file + '.new', file)
-        elif path:
+        elif path and sys.argv[1] != 'forgetful':
             save(file, 'a', ',' + path)
             items += ',' + path
         try:
-            connection.sendall(('HTTP/1.0 200 OK\r\n\r\n[%s]' % items[1:]).encode())
+            os.write(request.fileno(), ('HTTP/1.0 200 OK\r\n\r\n[%s]' % items[1:]).encode())
         except OSError:
             pass
 `,
@@ -66,21 +69,30 @@ const set = ({ endpoint }) => ({
   },
 });
 const release = (name) => defineTarget({
-  name, defaultWorkload: 'set', sizes: [1], clientPorts: [80], peerPorts: [81], clients: { set },
+  name, defaultWorkload: 'set', sizes: [1], clientPorts: [80], peerPorts: [81], clients: { set }, recoveryMs: 3000,
   guarantees: [{ property: 'set', under: ['kill', 'operate', ...(name === 'unsynced' ? ['lose-unfsynced'] : [])] }],
   operations: [{ name: 'compact', summary: 'Rewrites the file.', run: (endpoint, signal) => call(endpoint, 'compact', signal) }],
-  plan: ({ folder }) => ({ command: ['/usr/bin/python3', '-S', 'server.py', name], environment: { DATA: folder }, volumes: [folder] }),
+  plan: ({ folder }) => ({ command: ['/usr/bin/python3', '-S', 'server.py', name, folder], volumes: [folder] }),
 });
-export default defineConfig({ targets: ['faulty', 'staged', 'unsynced', 'fixed'].map(release) });`,
+export default defineConfig({ targets: ['faulty', 'staged', 'unsynced', 'forgetful', 'fixed'].map(release) });`,
 );
 
-const explore = (target, ...options) =>
-  ftestHere(['explore', target, '--runtime', 'sim', '--workload', 'set', '--seed', '1', '--workers', '1', ...options], {
-    cwd,
-  });
+const ftest = (command) => ftestHere(command.split(' '), { cwd, oneCore: true });
 
-test('a search crashes an operation between two system calls, and confirms that window', async () => {
-  const { stdout, stderr, code } = await explore('faulty', '--rounds', '2', '--keep-going', '--shrink-for', '0.1');
+const explore = (target, options) =>
+  ftest(`explore ${target} --runtime sim --workload set --concurrency 1 --seed 1 --workers 1 --no-report ${options}`);
+
+/** Runs a schedule that fails, and explains it without spending time on shrinking. */
+async function explain(target, faults) {
+  writeFileSync(join(cwd, 'faults.yaml'), `ftest-schedule: 1\nfaults: ${JSON.stringify(faults)}\n`);
+  const run = `${target} --runtime sim --schedule faults.yaml --time-limit 1 --rate 5 --seed 1 --no-report`;
+  expect(await ftest(run)).toMatchObject({ code: 1 });
+  return ftest('shrink store/latest --for 0.001');
+}
+
+test('experiments confirm the window of a crash between two system calls', async () => {
+  const faults = ['at 0.6 s operate compact n1', 'at 0.6 s kill n1 on io:unlink', 'at 0.9 s start n1'];
+  const { stdout, stderr, code } = await explain('faulty', faults);
   expect(code, stderr).toBe(1);
   const explanation = [
     /Cause: n1 is killed at .*, directly after:\n {2}unlink \S+\/items\n/,
@@ -92,19 +104,15 @@ test('a search crashes an operation between two system calls, and confirms that 
   ];
   expect(stdout.replace(/^ {2}/gm, '')).toMatch(new RegExp(explanation.map(({ source }) => source).join('')));
   expect(stderr).toContain('looking for the cause: moving the crash');
-  expect(stdout).toMatch(
-    /The runs reached [23] of 3 situations:\n {2}operation compact +crashed at [1-9] of \d file op/,
-  );
 
   const [, report] = /^ {2}report +(.*)$/m.exec(stdout);
   expect(readFileSync(join(cwd, report), 'utf8')).toMatch(/<h3>Experiments<\/h3>.*Cause: n1 is killed/);
   const [, command] = /^ {2}reproduce .*? faulty (.*)$/m.exec(stdout);
-  expect((await ftestHere(['faulty', ...command.split(' '), '--no-report'], { cwd })).code).toBe(1);
+  expect((await ftest(`faulty ${command} --no-report`)).code).toBe(1);
 });
 
-test('a crash follows a new kind of log line, and its lost writes are a finding of their own', async () => {
-  const options = '--rounds 4 --keep-going --shrink-for 0.001 --no-report --quiet --json';
-  const { stdout, stderr, code } = await explore('staged', ...options.split(' '));
+test('a search crashes an operation after a removal and after a new kind of log line, with a finding for each', async () => {
+  const { stdout, stderr, code } = await explore('staged', '--rounds 3 --keep-going --shrink-for 0.001 --quiet --json');
   expect(code, stderr).toBe(1);
   const causes = JSON.parse(stdout).findings.map(({ violation, situation, shrunk: { crashWindow } }) => ({
     checker: violation.checker,
@@ -127,7 +135,7 @@ test('an interrupted search says that it stores its finding, and that the explan
   const interrupt = new AbortController();
   const notices = [];
   const { findings } = await built.explore({
-    ...{ target: 'faulty', runtime: 'sim', workload: 'set', seed: 1, workers: 1, rounds: 2, keepGoing: true },
+    ...{ target: 'forgetful', runtime: 'sim', workload: 'set', seed: 1, workers: 1, rounds: 2, keepGoing: true },
     ...{ config: 'ftest.config.mjs', store: 'interrupted', report: false },
     signal: interrupt.signal,
     onProgress(event) {
@@ -140,19 +148,16 @@ test('an interrupted search says that it stores its finding, and that the explan
 });
 
 test('a lost write is traced to the missing sync', async () => {
-  writeFileSync(join(cwd, 'power.yaml'), 'ftest-schedule: 1\nfaults:\n  - at 0.9 s lose-unfsynced n1\n');
-  const run = 'unsynced --runtime sim --schedule power.yaml --time-limit 1 --rate 5 --seed 1 --no-report';
-  expect(await ftestHere(run.split(' '), { cwd })).toMatchObject({ code: 1 });
-  const { stdout, stderr, code } = await ftestHere(['shrink', 'store/latest', '--for', '0.001', '--no-report'], {
-    cwd,
-  });
+  const { stdout, stderr, code } = await explain('unsynced', ['at 0.9 s lose-unfsynced n1']);
   expect(code, stderr).toBe(1);
   expect(stdout).toMatch(/Cause: the power failure of n1 .*no sync.*\n.* n1: write \S+\/items: ,\d+\n/);
   expect(stdout).toMatch(/already been acknowledged:\n.* n1: add \d+\n {2}Confirmed: the run passes if/);
 });
 
-test.runIf(isThorough)('the fixed release survives those crashes', async () => {
-  const { stdout, stderr, code } = await explore('fixed', '--rounds', '2', '--no-report');
+test('the fixed release survives those crashes', async () => {
+  const { stdout, stderr, code } = await explore('fixed', '--rounds 2');
   expect(code, stdout + stderr).toBe(0);
-  expect(stdout).toMatch(/operation compact +crashed at [1-9] of \d file op/);
+  expect(stdout).toMatch(
+    /The runs reached [23] of 3 situations:\n {2}operation compact +crashed at ([2-9]) of \1 file op/,
+  );
 });

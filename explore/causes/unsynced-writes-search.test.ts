@@ -84,7 +84,7 @@ test.each([
   ['is unknown', { hasPassed: false, hasFailed: false }],
   ['has no verdict', undefined],
 ])('no write is blamed if the control run, which delays the recovery, %s', async (_, control) => {
-  let timesMs;
+  let timesMs = [];
   const repeat = async (changed) => {
     timesMs = entriesOf(changed).map(({ at }) => at / 1e6);
     return isControl(changed) ? control : needing(2)(changed);

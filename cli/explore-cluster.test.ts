@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest';
+import { hasSupervisor } from '../runtime/sim/linux/testing/machines.ts';
+import { etcdBinary } from '../targets/real/etcd/testing/local-cluster.ts';
+import { temporaryFolder } from './testing/ftest.ts';
+import { ftestHere } from './testing/here.ts';
+
+const cwd = temporaryFolder();
+const canSimulate = hasSupervisor && etcdBinary !== undefined;
+
+test.skipIf(!canSimulate)('three etcd members survive a search that crashes them in situations', async () => {
+  const cluster = 'etcd --runtime sim --nodes 3 --workload set --concurrency 3 --nemesis kill';
+  const command = `explore ${cluster} --rounds 2 --seed 1 --workers 1 --no-report --json`;
+  const { stdout, stderr, code } = await ftestHere(command.split(' '), { cwd });
+  expect(code, stdout + stderr).toBe(0);
+
+  const { situations, ...results } = JSON.parse(stdout);
+  expect(results).toMatchObject({ valid: true, runs: 24, unknown: 0, findings: [] });
+  const reached = situations.filter(({ isReached }) => isReached);
+  expect(reached.map(({ situation }) => situation)).toEqual(
+    expect.arrayContaining([
+      'catch-up that restores the majority',
+      'catch-up after a crash',
+      'recovery of all nodes',
+      'election',
+    ]),
+  );
+  // A site counts only if the crash that was aimed at it has fired.
+  expect(reached.filter(({ crashedSites }) => crashedSites > 0)).not.toEqual([]);
+});
