@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { sampled } from '../dev/testing/cases.ts';
@@ -58,9 +58,11 @@ const bugs = [
 test.each(sampled(bugs, 1))(
   'a search finds the bug of /%s, and prints a working command before it shrinks',
   async (workload, nemesis, fault) => {
-    const options = `--workload ${workload} --nemesis ${nemesis} --runtime sim --seed 1 --workers 1 --for 600 --shrink-for 0.1`;
-    const { stdout, stderr } = await ftestHere(['explore', 'app', ...options.split(' '), '--no-report'], { cwd });
-    expect(stdout, stderr).toMatch(fault);
+    const options = `--workload ${workload} --nemesis ${nemesis} --runtime sim --seed 1 --workers 1 --for 600 --shrink-for 0.001`;
+    const { stdout, stderr, code } = await ftestHere(['explore', 'app', ...options.split(' '), '--no-report'], { cwd });
+    expect(code, stderr).toBe(1);
+    const [, schedule] = /^ {2}reproduce .* --schedule (\S+)/m.exec(stdout);
+    expect(readFileSync(join(cwd, schedule), 'utf8')).toMatch(fault);
     const [, command] = /^violation: .*\n {2}reproduce .*? (app .*)$[\s\S]*^shrinking/m.exec(stderr);
     expect((await ftestHere([...command.split(' '), '--no-report'], { cwd })).code).toBe(1);
   },

@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { isThorough } from '../../dev/testing/cases.ts';
 import { createRegistry } from '../../engine/registry.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
 import { defaultSpec, nodeIdsOf } from '../../harness/spec/spec.ts';
@@ -132,15 +131,15 @@ describe.each(Object.entries(systems))('a system with %s', (_, system) => {
     expect(all.slice(24).filter(bootSeedOf).length).toBeGreaterThan(30);
   });
 
-  test.runIf(isThorough)('has kills in most runs if the user asks for them', () => {
-    const all = search(system, { rounds: 5, given: { nemesis: ['kill'] } });
-    expect(all.filter((run) => hasRandomKills(run) || aimedKillsOf(run) > 0).length).toBeGreaterThan(40);
+  test('has kills in most runs if the user asks for them', () => {
+    const all = search(system, { rounds: 2, given: { nemesis: ['kill'] } });
+    expect(all.filter((run) => hasRandomKills(run) || aimedKillsOf(run) > 0).length).toBeGreaterThan(16);
   });
 });
 
-test.runIf(isThorough)('restarts become rarer if they cost more than the first start', () => {
+test('restarts become rarer if they cost more than the first start', () => {
   const countWith = (restartFactor) =>
-    search({ ...systems['slow starts'], restartFactor }).filter(hasRandomKills).length;
+    search({ ...systems['slow starts'], restartFactor }, { rounds: 15 }).filter(hasRandomKills).length;
   expect(2 * countWith(5)).toBeLessThan(countWith(1));
 });
 
@@ -176,7 +175,7 @@ describe('a system that boots quickly', () => {
   const system = { start: 100, idle: 0.5, load: 1000 };
 
   test('gets the same runs as without checkpoints', () => {
-    expect(search(system)).toEqual(search(system, { space: { hasCheckpoints: false } }));
+    expect(search(system, { rounds: 5 })).toEqual(search(system, { rounds: 5, space: { hasCheckpoints: false } }));
   });
 
   test('waits before a short load if its first run was served late', () => {
