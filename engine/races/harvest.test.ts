@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -9,6 +9,8 @@ import { errorWith } from '../../dev/testing/error-with.ts';
 import { defineTarget, races, replay } from '../../index.ts';
 import { findProgram } from '../../runtime/installed.ts';
 import { canSimulate, folderWith, untilFindings } from '../../targets/real/databases/testing/target.ts';
+import { splitControls } from '../progress.ts';
+import { prepareRaces } from './raced-tests.ts';
 
 const fixture = (name) => fileURLToPath(new URL(`testing/harvest/${name}`, import.meta.url));
 
@@ -41,7 +43,7 @@ const targetOf = (command, databases = postgres, environment = {}) =>
 async function search(target, command, options) {
   const store = folderWith({});
   const harvest = `${command} # ${store}`;
-  return { ...(await races({ target, harvest, seed: 1, store, report: false, ...options })), harvest };
+  return { ...(await races({ target, harvest, seed: 1, store, report: false, ...options })), harvest, store };
 }
 
 const onlyRecording = { forMs: 1 };
@@ -52,9 +54,10 @@ describe.skipIf(!canSimulate)('a harvest', () => {
   const nodeSuite = `node --test ${fixture('node/suite.mjs')}`;
 
   test('of Node.js finds a race in uncommitted fixtures, pairs different tests, and is replayed', async () => {
-    const target = targetOf(nodeServer, { ...postgres, cache: { kind: 'redis' } });
+    const cache = { kind: 'redis' };
+    const target = targetOf(nodeServer, { ...postgres, cache });
     const results = await search(target, nodeSuite, { stages: 1 });
-    const { findings, pairs, counts, harvest } = results;
+    const { findings, pairs, counts, harvest, store } = results;
     expect(counts).toMatchObject({ routesHarvested: 3, routesReplayed: 2 });
     expect(subjectsOf(results, 'not-replayed')).toEqual(['POST /announce (got 500 instead of 200)']);
     expect(findings[0]).toMatchObject({ kind: 'state', places: ['counters.total'], tests: ['adds'] });
@@ -67,28 +70,38 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     expect(readFileSync(run, 'utf8')).not.toContain('Zoë');
     expect((await replay({ run, target })).findings).toMatchObject([{ error: expect.stringContaining('--harvest') }]);
     const messages = [];
-    const replayed = await replay({ run, target, harvest, onProgress: ({ message }) => messages.push(message) });
+    const onProgress = ({ message }) => messages.push(message);
+    const replayed = await replay({ run, target, harvest, onProgress });
     expect(replayed.valid).toBe(false);
     expect(messages).toContain('harvesting adds');
-    await races({
-      target,
-      harvest,
-      seed: 1,
-      ...onlyRecording,
-      store: folderWith({}),
-      onProgress: ({ message }) => messages.push(message),
-    });
-    expect(messages).toContainEqual(expect.stringContaining('reusing the harvest'));
 
     const migrations = folderWith({
       '1.sql': schemaText,
       '2.sql': 'ALTER TABLE counters ADD version int NOT NULL DEFAULT 0',
     });
-    const fixed = targetOf(nodeServer, { db: { kind: 'postgres', schema: migrations } }, { IS_FIXED: '1' });
+    const fixed = targetOf(nodeServer, { db: { kind: 'postgres', schema: migrations }, cache }, { IS_FIXED: '1' });
     expect((await replay({ run, target: fixed, harvest })).valid).toBe(true);
+    await races({ target: fixed, harvest, store, seed: 20, report: false, onProgress, ...onlyRecording });
+    expect(messages).toContainEqual(expect.stringContaining('with 1 changed route (POST /counters/:id/add), then'));
     await expect(replay({ run, target, harvest: 'true' })).resolves.toMatchObject({
       findings: [{ error: expect.stringContaining('no writing request from adds') }],
     });
+  });
+
+  test('is reused until a file of the project changes', async () => {
+    const [project, before] = [folderWith({ 'rules.js': 'old' }), process.cwd()];
+    process.chdir(project);
+    onTestFinished(() => process.chdir(before));
+    const firstNotice = async () => {
+      const messages = [];
+      const [session] = splitControls({ onProgress: ({ message }) => messages.push(message) });
+      await prepareRaces({ target: targetOf(nodeServer), harvest: nodeSuite }, session);
+      return messages[0];
+    };
+    expect(await firstNotice()).toMatch(/^harvesting/);
+    expect(await firstNotice()).toMatch(/^reusing the harvest/);
+    writeFileSync('rules.js', 'changed');
+    expect(await firstNotice()).toMatch(/^harvesting/);
   });
 
   test('goes on after a case has ended the server', async () => {

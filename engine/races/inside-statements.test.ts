@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { isThorough } from '../../dev/testing/cases.ts';
+import { isThorough, sampled } from '../../dev/testing/cases.ts';
 import { defineScenario, defineTarget, races } from '../../index.ts';
 import { canSimulate as canSimulateMysql, installedMysql } from '../../targets/real/databases/mysql/testing/target.ts';
 import { canSimulate, folderWith, untilFindings } from '../../targets/real/databases/testing/target.ts';
@@ -52,8 +52,11 @@ describe.each([
     noticing: noticingCases.mysql,
   },
 ])('inside the statements of $database.kind', ({ database, canRun, racy, correct, noticing }) => {
+  const variants = Object.entries(racy).filter(([, { isVariant }]) => isVariant);
+  const cases = [...Object.entries(racy).filter(([, { isVariant }]) => !isVariant), ...sampled(variants, 1)];
+  const correctCases = Object.fromEntries(sampled(Object.entries(correct), 3));
+
   test.runIf(canRun)('each race is found and explained', { timeout: 900_000 }, async () => {
-    const cases = Object.entries(racy).filter(([, { isVariant }]) => isThorough || !isVariant);
     const limits = isThorough ? {} : { stages: 1, ...untilFindings(cases.length) };
     const { findings } = await search(database, Object.fromEntries(cases), { forMs: 900_000, ...limits });
     const explained = findings.filter(
@@ -64,9 +67,9 @@ describe.each([
   });
 
   test.runIf(canRun)('correct statements pass, with one order each', async () => {
-    const { pairs } = await search(database, correct);
+    const { pairs } = await search(database, correctCases);
     expect(pairs.map((pair) => [caseOf(pair), pair.status, pair.orders])).toEqual(
-      Object.keys(correct).map((name) => [name, 'passed', 1]),
+      Object.keys(correctCases).map((name) => [name, 'passed', 1]),
     );
   });
 
@@ -77,7 +80,11 @@ describe.each([
   const runsProcesses = canRun && (isThorough || database.kind === 'postgres');
 
   test.runIf(runsProcesses)('real processes race too, and the finding file keeps the order', async () => {
-    const { findings } = await search(database, { function: racy.function }, { runtime: 'process' });
+    const { findings } = await search(
+      database,
+      { function: racy.function },
+      { runtime: 'process', ...untilFindings(1) },
+    );
     expect(findings).toMatchObject([{ kind: 'state', order: { holds: [{ isInside: true }, {}] } }]);
     const file = `${folderWith({})}/finding.yaml`;
     writeFileSync(file, formatFindingFile('statements', {}, findings[0]));

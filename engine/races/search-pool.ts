@@ -24,17 +24,31 @@ function startSimulations(width: number, registry: Registry, signal: AbortSignal
   return { ...startLocalPool(perform, width), close: async () => closed.abort() };
 }
 
-export async function startSearchPool(
-  { options, registry, isLocal, spec }: PreparedRaces,
-  { emit, signal }: Session,
-): Promise<readonly [RunPool, width: number]> {
-  if (options.queue !== undefined) {
-    const { startQueuePool } = await import('../fleet/queue-pool.ts');
-    const onWarning = (message: string): void => void emit({ type: 'warning', message });
-    return [await startQueuePool({ url: options.queue, task: 'runs', perBlock: 1, onWarning }), queueWidth];
+export class SearchPool {
+  readonly runs: RunPool;
+  /** The number of runs that may be in progress at once. */
+  readonly width: number;
+
+  constructor(runs: RunPool, width: number) {
+    this.runs = runs;
+    this.width = width;
   }
-  if (isLocal || !capabilitiesOf(spec.runtime).deterministic)
-    return [startLocalPool((trial: TestSpec) => runUnstored(trial, registry, signal)), 1];
-  const width = options.workers ?? availableParallelism();
-  return [startSimulations(width, registry, signal), width];
+
+  static async start(
+    { options, registry, isLocal, spec }: PreparedRaces,
+    { emit, signal }: Session,
+  ): Promise<SearchPool> {
+    if (options.queue !== undefined) {
+      const { startQueuePool } = await import('../fleet/queue-pool.ts');
+      const onWarning = (message: string): void => void emit({ type: 'warning', message });
+      const queue = await startQueuePool({ url: options.queue, task: 'runs', perBlock: 1, onWarning });
+      return new SearchPool(queue, queueWidth);
+    }
+    if (isLocal || !capabilitiesOf(spec.runtime).deterministic) {
+      const local = startLocalPool((trial: TestSpec) => runUnstored(trial, registry, signal));
+      return new SearchPool(local, 1);
+    }
+    const width = options.workers ?? availableParallelism();
+    return new SearchPool(startSimulations(width, registry, signal), width);
+  }
 }

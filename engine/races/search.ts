@@ -15,7 +15,7 @@ import { withCheckpoints } from '../simulator/checkpoints.ts';
 import { withRestarts } from '../simulator/restarts.ts';
 import { OrderFile } from './order-file.ts';
 import { imageFactsOf, prepareRaces, runsAsProcesses } from './raced-tests.ts';
-import { startSearchPool } from './search-pool.ts';
+import { SearchPool } from './search-pool.ts';
 
 const progressEveryMs = 250;
 
@@ -42,7 +42,7 @@ async function searchOnce(
   const orderState = orderFile?.read();
   await loadSqlParser();
   return withCheckpoints(spec, registry, async () => {
-    const [pool, width] = await startSearchPool(prepared, session);
+    const { runs: pool, width } = await SearchPool.start(prepared, session);
     const ended = new AbortController();
     const stopped = AbortSignal.any([signal, ended.signal]);
     const search = new RaceSearch({

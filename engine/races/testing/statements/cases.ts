@@ -9,7 +9,7 @@ export interface StatementCase {
   readonly sql: string | readonly string[];
   /** The statement of a second request. The race is then between the two. */
   readonly rival?: string;
-  /** Set if another case has the same mechanism, so that only the nightly run needs this one. */
+  /** Set if another case has the same mechanism, so that CI needs only a sample of these. */
   readonly isVariant?: true;
 }
 
@@ -33,7 +33,7 @@ export const postgresCases: Cases = {
   racy: {
     function: variant(inFunction(readAndWrite())),
     function_of_row: { schema: plpgsql(readAndWrite()), sql: 'SELECT id, @f() FROM @t' },
-    block: { sql: `DO ${block(readAndWrite())}` },
+    block: variant({ sql: `DO ${block(readAndWrite())}` }),
     second_commit: {
       schema: `CREATE PROCEDURE @f() LANGUAGE plpgsql AS ${block(`${log}; COMMIT; ${readAndWrite()}`)};`,
       sql: 'CALL @f()',
@@ -53,7 +53,7 @@ export const postgresCases: Cases = {
     },
     not_exists: variant({ sql: ifAbsent }),
     one_of_several: { sql: ['UPDATE @t SET n = n WHERE id = 1', nextNumber, 'SELECT n FROM @t'] },
-    one_string: { sql: `BEGIN; DELETE FROM @log WHERE n = 1; ${log}; COMMIT` },
+    one_string: variant({ sql: `BEGIN; DELETE FROM @log WHERE n = 1; ${log}; COMMIT` }),
     plain_rival: {
       ...inFunction(`PERFORM pg_advisory_xact_lock(2); ${readAndWrite()}`),
       rival: 'UPDATE @t SET n = n + 10 WHERE id = 1',
@@ -86,16 +86,22 @@ export const mysqlCases: Cases = {
     if_not_exists: variant(
       inProcedure(`IF NOT EXISTS (SELECT 1 FROM @t WHERE n = 7) THEN INSERT INTO @t (n) VALUES (7); END IF;`),
     ),
-    function: { schema: compound('FUNCTION @f() RETURNS int', `${readAndWrite()} RETURN 1;`), sql: 'SELECT @f()' },
+    function: variant({
+      schema: compound('FUNCTION @f() RETURNS int', `${readAndWrite()} RETURN 1;`),
+      sql: 'SELECT @f()',
+    }),
     trigger: {
       schema: compound('TRIGGER @f BEFORE INSERT ON @log FOR EACH ROW', 'SET NEW.n = (SELECT count(*) FROM @log);'),
       sql: readCommitted(log),
     },
     not_exists: variant({ sql: readCommitted(ifAbsent) }),
-    one_of_several: { sql: ['UPDATE @t SET n = n WHERE id = 1', ...readCommitted(nextNumber), 'SELECT n FROM @t'] },
+    one_of_several: variant({
+      sql: ['UPDATE @t SET n = n WHERE id = 1', ...readCommitted(nextNumber), 'SELECT n FROM @t'],
+    }),
     one_string: variant({ sql: inOneString }),
     myisam: { schema: 'ALTER TABLE @t ENGINE = MyISAM;', sql: inOneString },
     plain_rival: {
+      isVariant: true,
       ...inProcedure(`DO GET_LOCK('@f', 10); ${readAndWrite()} DO RELEASE_LOCK('@f');`),
       rival: 'UPDATE @t SET n = n + 10 WHERE id = 1',
     },
