@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { sampled } from '../dev/testing/cases.ts';
 import { hasSupervisor } from '../runtime/sim/linux/testing/machines.ts';
 import { ftest, temporaryFolder } from './testing/ftest.ts';
 
@@ -9,11 +10,13 @@ const store = temporaryFolder();
 const canSimulate = (program) => hasSupervisor && spawnSync(program, ['--version']).status === 0;
 
 describe('a built-in server gives the same run from the cached scripts as from the library', () => {
-  test.for([
+  const servers = [
     { target: 'antietcd', nemesis: 'kill' },
     { target: 'etcd', nemesis: 'kill', program: 'etcd' },
     { target: 'nats', nemesis: 'none', program: 'nats-server' },
-  ])('$target', async ({ target, nemesis, program }, { skip }) => {
+  ];
+
+  test.for(sampled(servers, 1))('$target', async ({ target, nemesis, program }, { skip }) => {
     skip(program !== undefined && !canSimulate(program));
     const args = `${target} --runtime sim --nemesis ${nemesis} --nemesis-interval 0.5 --time-limit 1 --rate 10 --seed 1 --json`;
     const runWith = async (environment) => {
@@ -33,10 +36,10 @@ describe('a built-in server gives the same run from the cached scripts as from t
 test('a built-in server that needs an image fails as in the library if there is no Docker', async () => {
   const errorWith = async (environment) => {
     const args = ['cockroachdb', '--runtime', 'sim', '--seed', '1', '--store', store];
-    const { exitCode, stderr } = await ftest(args, {
+    const { code, stderr } = await ftest(args, {
       environment: { DOCKER_HOST: `unix://${store}/none`, ...environment },
     });
-    return { exitCode, message: stderr.split('\n').find((line) => line.startsWith('ftest:')) };
+    return { code, message: stderr.split('\n').find((line) => line.startsWith('ftest:')) };
   };
   const error = await errorWith({});
   expect(error.message).toContain('cockroachdb/cockroach');

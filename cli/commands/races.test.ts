@@ -21,7 +21,7 @@ describe.skipIf(!canSimulate)('with PostgreSQL', () => {
     expect(found).toMatchObject({ code: 0, stdout: mentioning('POST /deposits', 'accounts.balance', '1 finding') });
     expect(found.stdout.match(/twice at once/g)).toHaveLength(1);
     cpSync(join(cwd, 'store/latest/findings'), join(cwd, 'findings'), { recursive: true });
-    const again = JSON.parse((await run('races bank --nodes 1 --seed 2 --json')).stdout);
+    const again = JSON.parse((await run('races bank --nodes 1 --seed 2 --stages 1 --json')).stdout);
     expect(again).toMatchObject({ valid: true, findings: [], accepted: [{ kind: 'state' }], stale: [] });
     expect(await run('replay findings')).toMatchObject({ code: 1, stdout: mentioning('.yaml: reproduced') });
     const server = join(cwd, 'server.mjs');
@@ -33,7 +33,8 @@ describe.skipIf(!canSimulate)('with PostgreSQL', () => {
     const folder = temporaryFolder();
     cpSync(pathOf('../testing/credentials'), folder, { recursive: true });
     symlinkSync(pathOf('../../node_modules'), join(folder, 'node_modules'));
-    const search = (flags) => ftestHere(`races app --no-source ${flags}`.split(' '), { cwd: folder, oneCore: true });
+    const search = (flags) =>
+      ftestHere(`races app --stages 1 --no-source ${flags}`.split(' '), { cwd: folder, oneCore: true });
     const { stdout, stderr } = await search('--seed 1 --accept');
     expect(stdout).toEqual(
       mentioning('POST /ping/***', 'balance:***', 'token_balance is 90', 'Lost update', 'thimble'),
@@ -58,6 +59,7 @@ describe.runIf(canSimulate)('in Vitest', () => {
       config: pathOf('../testing/deposits/ftest.config.ts'),
       nodes: 1,
       seed: 1,
+      stages: 1,
       store: temporaryFolder(),
     },
     async ({ url }) => expect((await fetch(url('app', '/interest'), { method: 'POST' })).status).toBe(200),

@@ -25,7 +25,9 @@ test.skipIf(!canSimulate)('a recorded visit shows a race, and its finding can be
   const [page] = har.log.entries;
   har.log.entries.push({ ...page, response: { ...page.response, status: 404 } });
   writeFileSync(join(cwd, 'wallets.har'), JSON.stringify(har));
-  const { code, stdout, stderr } = await run('races wallets --har wallets.har --seed 1 --no-report --no-source --json');
+  const { code, stdout, stderr } = await run(
+    'races wallets --har wallets.har --seed 1 --stages 1 --no-report --no-source --json',
+  );
   expect(code, stderr).toBe(1);
   const { findings, gaps } = JSON.parse(stdout);
   expect(findings).toMatchObject([{ recording: 'wallets.har', places: ['wallets.balance'] }]);

@@ -42,14 +42,13 @@ export const environmentOf = ({ environment }: Conditions): NodeJS.ProcessEnv =>
   ...environment,
 });
 
-const onOneCore = [
-  '--single-threaded-gc',
-  '--max-inlined-bytecode-size-cumulative=200',
-  `--require=${fileURLToPath(new URL('one-core.cjs', import.meta.url))}`,
-];
+/** As in the processes of the tests themselves, no core is idle for background GC and compilation. */
+const thrifty = ['--single-threaded-gc', '--max-inlined-bytecode-size-cumulative=200'];
+const onOneCore = `--require=${fileURLToPath(new URL('one-core.cjs', import.meta.url))}`;
 
 export function ftest(args: readonly string[], conditions: Conditions = {}): Promise<Ended> {
-  const child = spawn(process.execPath, [...(conditions.oneCore ? onOneCore : []), fileURLToPath(program), ...args], {
+  const flags = conditions.oneCore ? [...thrifty, onOneCore] : thrifty;
+  const child = spawn(process.execPath, [...flags, fileURLToPath(program), ...args], {
     cwd: conditions.cwd,
     env: environmentOf(conditions),
   });

@@ -20,6 +20,9 @@ test.each([
   ['UPDATE users, plans SET users.n = plans.n WHERE users.id = $1', true],
   ['INSERT INTO "Order Items" VALUES ($1)', true],
   ['EXECUTE prepared', true],
+  ['SELECT total()', true],
+  ['DO $$ BEGIN SELECT n INTO seen FROM users; UPDATE users SET n = seen WHERE id = $1; END $$', true],
+  ['BEGIN; DELETE FROM users WHERE id = $1; INSERT INTO users VALUES ($2); COMMIT', true],
 ])('%s can race with itself: %s', (sql, expected) => {
   const { mayWrite, hasSeveralSteps, searchesRows } = code.expand(sql);
   expect(mayWrite).toBe(true);

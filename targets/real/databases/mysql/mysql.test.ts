@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
+import { sampled, sized } from '../../../../dev/testing/cases.ts';
 import { errorWith, mentioning } from '../../../../dev/testing/error-with.ts';
 import { expectValid } from '../../../../dev/testing/verdicts.ts';
 import { races, run } from '../../../../index.ts';
@@ -9,7 +10,14 @@ import { hermitage } from './testing/hermitage.js';
 import { bank, canSimulate, runScenario, workloadOf } from './testing/target.ts';
 
 const search = (path, target = bank()) =>
-  races({ target, workload: workloadOf(({ post }) => post(path)), seed: 1, store: folderWith({}), report: false });
+  races({
+    target,
+    workload: workloadOf(({ post }) => post(path)),
+    seed: 1,
+    stages: sized(1, 4),
+    store: folderWith({}),
+    report: false,
+  });
 
 const lostUpdate = { kind: 'state', places: ['Accounts.balance'], cause: { pattern: 'lost-update' } };
 
@@ -55,15 +63,22 @@ describe.skipIf(!canSimulate)('MySQL', () => {
     expect((await search('/withdraw-without-autocommit/execute')).findings).toMatchObject([lostUpdate]);
   });
 
-  test.each([
+  const racy = [
     ['/withdraw', [lostUpdate]],
     ['/vote', [{ kind: 'state', places: ['votes'], cause: { pattern: 'check-before-insert' } }]],
+  ];
+  const correct = [
     ['/withdraw-with-lock', []],
     ['/withdraw-with-receipt', []],
     ['/withdraw-with-receipt/execute', []],
-  ])('races has the right findings for %s', async (path, expected) => {
-    expect(await search(path)).toMatchObject({ findings: expected, warnings: [], counts: { pairsNotTested: 0 } });
-  });
+  ];
+
+  test.each([...sampled(racy, 1), ...sampled(correct, 1)])(
+    'races has the right findings for %s',
+    async (path, expected) => {
+      expect(await search(path)).toMatchObject({ findings: expected, warnings: [], counts: { pairsNotTested: 0 } });
+    },
+  );
 
   test.each([{}, { simulator: 'native' }])('races names the files that it does not compare, with %o', async (plan) => {
     const { warnings } = await search('/note', bank({}, plan));
