@@ -1,10 +1,13 @@
 /**
- * `npm run long -- safe|findings [TARGET …]`: runs checks that take hours, through the
+ * `npm run long -- safe|findings [TARGET …] [OPTION …]`: runs checks that take hours, through the
  * command line. `safe` updates testdata/ and the manual after each target.
  *
  * - `safe` runs each third-party system with its documented safe settings under partitions, kills, and pauses, three
  *   times for one minute.
  * - `findings` runs each command of the findings page until it shows a violation, at most five times.
+ *
+ * `--runs N` replaces the number of runs, and `--time-limit` and `--runtime` are passed to ftest. With any of these options,
+ * the results are not stored.
  *
  * Exits with 1 if a command fails (for example, because a server is not installed), a violation is unexpected, or a
  * finding does not reproduce.
@@ -13,9 +16,11 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import type { Verdict } from '../../checkers/checker.ts';
 import { exitCodes } from '../../cli/exit.ts';
+import { integer } from '../../harness/options/value-types.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { measured, writeMeasured } from './measured.ts';
 
@@ -50,6 +55,14 @@ const knownToFail: Readonly<Record<string, readonly string[]>> = {
   antietcd: ['nodes', 'recovery', 'linearizable'],
 };
 
+/** Deviations from the documented runs. */
+interface Overrides {
+  readonly runs: number | undefined;
+  /** Further options for ftest. */
+  readonly flags: readonly string[];
+}
+
+const safeRuns = 3;
 const findingRunsMax = 5;
 
 const program = fileURLToPath(new URL('../../cli/main.js', import.meta.url));
@@ -72,23 +85,23 @@ const stamp = `${new Date().toISOString().slice(0, 10)}, ${commit}`;
 const inOrder = <Row extends { target: string }>(rows: readonly Row[], order: readonly string[]): Row[] =>
   rows.toSorted((a, b) => order.indexOf(a.target) - order.indexOf(b.target));
 
-async function runSafeTests(target: string): Promise<boolean> {
+async function runSafeTests(target: string, overrides: Overrides): Promise<boolean> {
   const options = safeOptions[target] ?? '';
-  const isAsExpected = await runSafeTestsWith(target, options);
+  const isAsExpected = await runSafeTestsWith(target, options, overrides);
   if (!alsoWithSets.includes(target)) return isAsExpected;
-  return (await runSafeTestsWith(target, `--workload set ${options}`.trim())) && isAsExpected;
+  return (await runSafeTestsWith(target, `--workload set ${options}`.trim(), overrides)) && isAsExpected;
 }
 
-async function runSafeTestsWith(target: string, options: string): Promise<boolean> {
+async function runSafeTestsWith(target: string, options: string, { runs, flags }: Overrides): Promise<boolean> {
   // postgres has a single node, so it cannot be partitioned.
   const faults = target === 'postgres' ? 'kill,pause' : 'partition,kill,pause';
   const verdicts: string[] = [];
   let isAsExpected = true;
-  for (const seed of [1, 2, 3]) {
+  for (let seed = 1; seed <= (runs ?? safeRuns); seed++) {
     mkdirSync('store', { recursive: true });
     const store = mkdtempSync(join('store', `safe-${target}-${seed}-`));
     const args = [`--nemesis=${faults}`, `--seed=${seed}`, `--store=${store}`, ...options.split(' ').filter(Boolean)];
-    const { exitCode, json } = await ftest([target, ...args]);
+    const { exitCode, json } = await ftest([target, ...args, ...flags]);
     if (exitCode > exitCodes.unknown) return false;
     const results: Results = JSON.parse(json);
     const isUnexpected = ([name, { valid }]: [string, Verdict]): boolean =>
@@ -97,6 +110,7 @@ async function runSafeTestsWith(target: string, options: string): Promise<boolea
     verdicts.push(describeVerdict(results));
     console.log(target, seed, verdicts.at(-1), results.store);
   }
+  if (runs !== undefined || flags.length > 0) return isAsExpected;
   const otherRows = measured().safe.filter((row) => row.target !== target || row.options !== options);
   writeMeasured({
     safe: inOrder([...otherRows, { target, options, verdicts, measured: stamp }], Object.keys(safeOptions)),
@@ -105,14 +119,15 @@ async function runSafeTestsWith(target: string, options: string): Promise<boolea
 }
 
 /** Reruns each of a target's findings until it shows a violation. Only the first attempt uses the command's seed. */
-async function reproduceFindings(target: string): Promise<boolean> {
+async function reproduceFindings(target: string, overrides: Overrides): Promise<boolean> {
   const page = readFileSync(new URL('../../../docs/findings.md', import.meta.url), 'utf8');
   let isAsExpected = true;
   for (const [, line = ''] of page.matchAll(new RegExp(`^npx ftest (${target} .+?) +# exits with 1$`, 'gm'))) {
     let violation: Results | undefined;
     let runs = 0;
-    while (violation === undefined && runs++ < findingRunsMax) {
-      const { exitCode, json } = await ftest((runs === 1 ? line : line.replace(/ --seed \d+/, '')).split(' '));
+    while (violation === undefined && runs++ < (overrides.runs ?? findingRunsMax)) {
+      const command = runs === 1 ? line : line.replace(/ --seed \d+/, '');
+      const { exitCode, json } = await ftest([...command.split(' '), ...overrides.flags]);
       if (exitCode > exitCodes.unknown) return false;
       if (exitCode === exitCodes.invalid) violation = JSON.parse(json);
     }
@@ -131,8 +146,10 @@ function describeVerdict({ valid, expected, checkers }: Results): string {
   return valid === true ? 'valid' : `${kind} (${decidingCheckers.join(', ')})`;
 }
 
-async function main(): Promise<number> {
-  const positionals = process.argv.slice(2);
+function readArguments() {
+  const text = { type: 'string' } as const;
+  const options = { runs: text, 'time-limit': text, runtime: text };
+  const { values, positionals } = parseArgs({ allowPositionals: true, options });
   const [part = '', ...selectedTargets] = positionals;
   const runPart = new Map([
     ['safe', runSafeTests],
@@ -140,12 +157,27 @@ async function main(): Promise<number> {
   ]).get(part);
   const all = Object.keys(safeOptions);
   if (runPart === undefined || !selectedTargets.every((name) => all.includes(name))) {
-    console.error(`expected safe or findings, optionally followed by targets, got "${positionals.join(' ')}"`);
+    throw new Error(`expected safe or findings, optionally followed by targets, got "${positionals.join(' ')}"`);
+  }
+  const { runs, ...forFtest } = values;
+  const overrides: Overrides = {
+    runs: runs === undefined ? undefined : integer('runs', 1, 1000).parse(runs, '--runs'),
+    flags: Object.entries(forFtest).map(([name, value]) => `--${name}=${value}`),
+  };
+  return { runPart, targets: selectedTargets.length === 0 ? all : selectedTargets, overrides };
+}
+
+async function main(): Promise<number> {
+  let request: ReturnType<typeof readArguments>;
+  try {
+    request = readArguments();
+  } catch (error) {
+    console.error((error as Error).message);
     return exitCodes.badInput;
   }
+  const { runPart, targets, overrides } = request;
   let isAsExpected = true;
-  for (const name of selectedTargets.length === 0 ? all : selectedTargets)
-    isAsExpected = (await runPart(name)) && isAsExpected;
+  for (const name of targets) isAsExpected = (await runPart(name, overrides)) && isAsExpected;
   return isAsExpected ? exitCodes.valid : exitCodes.invalid;
 }
 

@@ -1,6 +1,7 @@
 /**
- * `npm run nightly -- [PART …]`: runs the checks that are too slow for CI, in about eleven hours on two cores. Prints each
- * part's result and appends it to store/nightly.log. Exits with 1 if a part fails.
+ * `npm run nightly -- [--smallest] [PART …]`: runs the checks that are too slow for CI, in about eleven hours on two cores.
+ * With `--smallest`, each part makes only enough runs to show that it still works. Prints each part's result and appends it
+ * to store/nightly.log. Exits with 1 if a part fails, and with 254 for bad arguments.
  */
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
@@ -9,198 +10,239 @@ import { join } from 'node:path';
 
 const root = join(import.meta.dirname, '../..');
 const store = join(root, 'store');
+const seed = Math.floor(Date.now() / 1000);
 
-/** Runs a program. Its stdout is captured if `wanted` is set, and shown otherwise. */
-function run(program, args, { environment = {}, wanted = false } = {}) {
-  const { status, stdout } = spawnSync(program, args, {
+/** Runs a program. Its stdout is captured if `isCaptured` is set, and shown otherwise. */
+const spawn = (program, args, { environment = {}, isCaptured = false } = {}) =>
+  spawnSync(program, args, {
     cwd: root,
     env: { ...process.env, ...environment },
-    stdio: ['ignore', wanted ? 'pipe' : 'inherit', 'inherit'],
+    stdio: ['ignore', isCaptured ? 'pipe' : 'inherit', 'inherit'],
     encoding: 'utf8',
     maxBuffer: 1 << 28,
   });
-  return { status, stdout };
+
+/** Runs a program as a whole part, which passes if the program exits with 0. */
+function check(program, args, environment) {
+  const hasPassed = spawn(program, args, { environment }).status === 0;
+  return { hasPassed, result: hasPassed ? 'passed' : 'failed' };
 }
 
-const ftest = (...args) => {
-  const { status, stdout } = run(process.execPath, ['dist/cli/main.js', ...args, '--json'], { wanted: true });
-  return { status, found: stdout === '' ? {} : JSON.parse(stdout) };
-};
+const vitest = (args, environment) => check('npx', ['vitest', 'run', ...args], environment);
 
-/** Summarizes outcomes, such as `13 valid; 1 unknown: raft queue`. Valid cases are only counted. */
-function summarize(outcomes) {
+/** Runs tests of `races` with live trials instead of recorded ones. */
+const liveSearches = (files, environment) =>
+  vitest(['--project=live-searches', ...files], { ...environment, FTEST_SAMPLE: 'all' });
+
+/** Runs a program of dev/bench/. */
+const bench = (name, ...args) => check(process.execPath, [`dist/dev/bench/${name}.js`, ...args]);
+
+/** Runs a script that imports TypeScript. */
+const script = (path, ...args) => check(process.execPath, ['--import', './dev/testing/typescript.js', path, ...args]);
+
+function ftest(...args) {
+  const { stdout } = spawn(process.execPath, ['dist/cli/main.js', ...args, '--json'], { isCaptured: true });
+  return stdout === '' ? {} : JSON.parse(stdout);
+}
+
+/** Summarizes outcomes, such as `13 valid; 1 unknown: raft queue`. They pass if each is valid or tolerated. */
+function summarize(outcomes, tolerated) {
   const names = new Map();
   for (const [outcome, name] of outcomes) names.set(outcome, [...(names.get(outcome) ?? []), name]);
-  return [...names]
+  const result = [...names]
     .map(([outcome, those]) => `${those.length} ${outcome}${outcome === 'valid' ? '' : `: ${those.join(', ')}`}`)
     .join('; ');
+  const isAccepted = ([outcome]) => outcome === 'valid' || tolerated.includes(outcome);
+  return { hasPassed: outcomes.length > 0 && outcomes.every(isAccepted), result };
 }
 
 /** Only the reference targets run in the simulator by default. */
 const referenceTargets = () =>
   ftest('list', 'targets')
-    .found.targets.filter(({ runtimes }) => runtimes[0] === 'sim')
+    .targets.filter(({ runtimes }) => runtimes[0] === 'sim')
     .map(({ name }) => name);
 
-const outcomeOf = (exitCode) => ['valid', 'invalid', 'unknown'][exitCode] ?? 'failed';
-
-function node(...args) {
-  const { status } = run(process.execPath, args);
-  return { isRight: status === 0, result: status === 0 ? 'passed' : 'failed' };
+function runCampaigns(options, tolerated) {
+  const outcomes = referenceTargets().map((name) => {
+    const args = ['dist/dev/bench/campaign.js', name, '--workload=all', `--seed=${seed}`, ...options];
+    const { status } = spawn(process.execPath, args);
+    return [['valid', 'invalid', 'unknown'][status] ?? 'failed', name];
+  });
+  return summarize(outcomes, tolerated);
 }
 
-/** Runs a program of dev/bench/. */
-const bench = (name, ...args) => node(`dist/dev/bench/${name}.js`, ...args);
+const knownLimitation = 'with a known limitation';
 
-/** Runs a script that imports TypeScript. */
-const script = (path) => node('--import', './dev/testing/typescript.js', path);
+function outcomeOf({ valid, expected }) {
+  if (valid === false) return expected === 'limit' ? knownLimitation : 'invalid';
+  return valid === true ? 'valid' : (valid ?? 'failed');
+}
 
+function runInContainers({ seconds, workloadsPerTarget, tolerated = [] }) {
+  const stores = mkdtempSync(join(tmpdir(), 'ftest-nightly-'));
+  const { workloads } = ftest('list', 'workloads');
+  const options = ['--runtime=docker', '--nemesis=all', '--nemesis-interval=2', `--time-limit=${seconds}`];
+  const outcomes = referenceTargets().flatMap((target) => {
+    const supported = workloads.filter(({ targets }) => targets.includes(target));
+    return supported.slice(0, workloadsPerTarget).map(({ name }) => {
+      const results = ftest(target, '--workload', name, ...options, '--store', stores);
+      return [outcomeOf(results), `${target} ${name}`];
+    });
+  });
+  rmSync(stores, { recursive: true, force: true });
+  return summarize(outcomes, [knownLimitation, ...tolerated]);
+}
+
+function testNativeBank() {
+  const steps = [
+    'cd examples/12-native-bank',
+    'python3 -m venv .venv',
+    ".venv/bin/pip install --quiet fastapi uvicorn 'psycopg[binary,pool]'",
+    'go build -C go -o bank',
+  ];
+  const build = check('sh', ['-c', steps.join(' && ')]);
+  return build.hasPassed ? vitest(['examples/native-programs.test.ts', '-t', 'the native example']) : build;
+}
+
+const serversInCi = ['etcd', 'nats', 'postgres', 'rabbitmq', 'redis', 'zookeeper'];
+const serversNotInCi = ['cassandra', 'consul', 'hdfs', 'kafka', 'mongodb', 'mysql', 'spark'];
+
+/** Each part's `run` receives either its `full` or its `smallest` settings. A part without repetitions has neither. */
 const parts = {
   cases: {
-    what: '`npm run fuzz` with 10,000 new cases for each property',
-    run() {
-      const { status } = run('npm', ['run', '--silent', 'fuzz'], { environment: { FTEST_NUM_RUNS: '10000' } });
-      return { isRight: status === 0, result: status === 0 ? 'passed' : 'a test failed' };
-    },
+    summary: 'each property test with new cases, every sampled case, and the repetitions that CI skips',
+    full: { cases: 10_000 },
+    // Several properties need this many cases to reach their rare outcomes.
+    smallest: { cases: 120, options: ['--project=unit'] },
+    run: ({ cases, options = [] }) =>
+      check('npm', ['run', '--silent', 'fuzz', '--', ...options], { FTEST_NUM_RUNS: cases, FTEST_SAMPLE: 'all' }),
+  },
+  trials: {
+    summary: 'the searches for races that CI replays from recordings, with live trials',
+    run: () => liveSearches([]),
   },
   campaigns: {
-    what: '`npm run campaign` with 500 runs of each target, all workloads',
-    run() {
-      const seed = String(Math.floor(Date.now() / 1000));
-      const outcomes = referenceTargets().map((name) => {
-        const args = ['dist/dev/bench/campaign.js', name, '--runs', '500', '--workload', 'all', '--seed', seed];
-        const { status } = run(process.execPath, args);
-        return [outcomeOf(status), name];
-      });
-      return { isRight: outcomes.every(([outcome]) => outcome === 'valid'), result: summarize(outcomes) };
-    },
+    summary: '`npm run campaign` on each reference target, with all workloads',
+    full: { runs: 500 },
+    // A campaign is unknown until it has reached every coverage point.
+    smallest: { runs: 1, tolerated: ['unknown'] },
+    run: ({ runs, tolerated = [] }) => runCampaigns([`--runs=${runs}`], tolerated),
   },
   alarms: {
-    what: '`npm run campaign` with 2,000 runs of each target, all tolerated faults, 3 to 7 nodes, and varied op timeouts',
-    run() {
-      const seed = String(Math.floor(Date.now() / 1000));
-      const drawn = ['--nemesis', 'promised', '--nodes', '3,4,5,6,7', '--op-timeout', '1,5,10', '--time-limit', '30'];
-      const outcomes = referenceTargets().map((name) => {
-        const args = [
-          'dist/dev/bench/campaign.js',
-          name,
-          '--runs',
-          '2000',
-          '--workload',
-          'all',
-          '--seed',
-          seed,
-          ...drawn,
-        ];
-        const { status } = run(process.execPath, args);
-        return [outcomeOf(status), name];
-      });
-      return {
-        isRight: outcomes.every(([outcome]) => outcome !== 'invalid' && outcome !== 'failed'),
-        result: summarize(outcomes),
-      };
+    summary:
+      '`npm run campaign` on each reference target, with all tolerated faults, 3 to 7 nodes, and varied op timeouts',
+    full: { runs: 2000 },
+    smallest: { runs: 1 },
+    run({ runs }) {
+      const varied = ['--nemesis=promised', '--nodes=3,4,5,6,7', '--op-timeout=1,5,10'];
+      return runCampaigns([`--runs=${runs}`, '--time-limit=30', ...varied], ['unknown']);
     },
   },
   exploring: {
-    what: '`ftest explore` for 20 minutes of CPU time on each reference target',
-    run: () => bench('bugs', 'named', '--only=fixed', '--limit=1200', `--seeds=${Math.floor(Date.now() / 1000)}`),
+    summary: '`ftest explore` on each correct reference target',
+    full: { cpuSeconds: 1200 },
+    smallest: { cpuSeconds: 5 },
+    run: ({ cpuSeconds }) => bench('bugs', 'named', '--only=fixed', `--limit=${cpuSeconds}`, `--seeds=${seed}`),
   },
   bugs: {
-    what: '`ftest explore` on each named and patched bug',
-    run: () => bench('bugs', 'named', 'patched', '--only=affected'),
+    summary: '`ftest explore` on named and patched bugs',
+    full: { bugs: ['named', 'patched'], seeds: '1,2,3' },
+    smallest: { bugs: ['commits-from-wait', 'majority-back-decides'], seeds: '1' },
+    run: ({ bugs, seeds }) => bench('bugs', ...bugs, '--only=affected', `--seeds=${seeds}`),
   },
   checkpoints: {
-    what: '200 runs of each of six systems, from two separately made checkpoints',
-    run: () => bench('main', 'checkpoints', '200'),
+    summary: 'runs of six systems, from two separately made checkpoints',
+    full: { runs: 200 },
+    smallest: { runs: 1 },
+    run: ({ runs }) => bench('main', 'checkpoints', String(runs)),
   },
   safe: {
-    what: 'each third-party system with safe settings, three times for one minute',
-    run: () => bench('long-runs', 'safe'),
+    summary: 'third-party systems with safe settings',
+    // Unlike Docker, namespaces need no image to be built or pulled.
+    smallest: { targets: serversInCi, options: ['--runs=1', '--time-limit=10', '--runtime=namespace'] },
+    run: ({ targets = [], options = [] }) => bench('long-runs', 'safe', ...targets, ...options),
   },
   power: {
-    what: '1,000 power failures each of PostgreSQL, SQLite, and etcd with safe settings, and a violation with unsafe ones',
-    run: () => bench('power-failures', '--failures=1000', `--seed=${Math.floor(Date.now() / 1000)}`),
+    summary: 'power failures of PostgreSQL, SQLite, and etcd with safe settings, and a violation with unsafe ones',
+    full: { failures: 1000 },
+    smallest: { failures: 1, cases: ['postgres', 'sqlite-wal', 'sqlite-wal-unsafe', 'etcd'] },
+    run: ({ failures, cases = [] }) => bench('power-failures', `--failures=${failures}`, `--seed=${seed}`, ...cases),
   },
   findings: {
-    what: 'each command in docs/findings.md, up to five times',
-    run: () => bench('long-runs', 'findings'),
+    summary: 'the commands in docs/findings.md, up to five times each',
+    smallest: { targets: ['postgres', 'redis'], options: ['--runtime=namespace'] },
+    run: ({ targets = [], options = [] }) => bench('long-runs', 'findings', ...targets, ...options),
   },
   systems: {
-    what: 'the thorough tests of the installed third-party systems, one at a time',
-    run() {
-      const args = ['run', '--silent', 'test:systems', '--', '--no-file-parallelism', 'targets/real'];
-      const { status } = run('npm', args, { environment: { FTEST_NUM_RUNS: '120' } });
-      return { isRight: status === 0, result: status === 0 ? 'passed' : 'a test failed' };
-    },
+    summary: 'the thorough tests of the installed third-party systems, one at a time',
+    full: { folders: ['targets/real/'] },
+    smallest: { folders: serversNotInCi.map((name) => `targets/real/${name}/`) },
+    run: ({ folders }) => vitest(['--no-file-parallelism', ...folders], { FTEST_NUM_RUNS: '120' }),
+  },
+  bank: {
+    summary: 'the Go and Python services of examples/12-native-bank, which CI does not build',
+    run: testNativeBank,
   },
   linux: {
-    what: "`npm run foreign-suites`, which compares CPython's and Go's tests on Linux and under the supervisor",
-    run() {
-      const { status } = run('npm', ['run', '--silent', 'foreign-suites']);
-      return { isRight: status === 0, result: status === 0 ? 'passed' : 'failed' };
-    },
+    summary: "CPython's and Go's tests, on Linux and under the supervisor",
+    smallest: { suites: ['test_epoll', 'sync'] },
+    run: ({ suites = [] }) => script('dev/foreign-suites/main.js', ...suites),
   },
   arm64: {
-    what: "the supervisor's tests, the tutorial, and two services on an emulated arm64 machine",
-    run: () => script('dev/arm64/main.js'),
+    summary: "the supervisor's tests, the tutorial, and two services on emulated arm64 machines",
+    // These boot each of the three kernels.
+    smallest: { checks: ['raft', 'processor'] },
+    run: ({ checks = [] }) => script('dev/arm64/main.js', ...checks),
   },
   devcontainer: {
-    what: 'the tutorial in the container of `init --devcontainer`, on a stand-in for its image',
+    summary: 'the tutorial in the container of `init --devcontainer`, on a stand-in for its image',
     run: () => script('dev/devcontainer/main.js'),
   },
   races: {
-    what: '`races` on 200 generated services, of which half have a race',
-    run: () => bench('main', 'races', `--seed=${Math.floor(Date.now() / 1000)}`),
+    summary: '`races` on generated services, of which half have a race',
+    full: { services: 200 },
+    // The full run may miss one race in twenty, so a single race needs a known seed.
+    smallest: { services: 2, fixedSeed: 1 },
+    run: ({ services, fixedSeed }) => bench('main', 'races', `--count=${services}`, `--seed=${fixedSeed ?? seed}`),
   },
   noise: {
-    what: '`races` on 200 correct services with background work',
-    run() {
-      const environment = { FTEST_GENERATED_SERVICES: '200' };
-      const { status } = run('npx', ['vitest', 'run', 'engine/races/generated-services.test.ts'], { environment });
-      return { isRight: status === 0, result: status === 0 ? 'passed' : 'a test failed' };
-    },
+    summary: '`races` on correct services with background work',
+    full: { services: 200 },
+    smallest: { services: 1 },
+    run: ({ services }) => liveSearches(['engine/races/generated-services'], { FTEST_GENERATED_SERVICES: services }),
   },
   containers: {
-    what: 'each reference target and workload in Docker, under all faults, for 20 s',
-    run() {
-      const stores = mkdtempSync(join(tmpdir(), 'ftest-nightly-'));
-      const { workloads } = ftest('list', 'workloads').found;
-      const own = referenceTargets();
-      const pairs = workloads.flatMap(({ name, targets }) =>
-        targets.filter((target) => own.includes(target)).map((target) => [target, name]),
-      );
-      const outcomes = pairs.map(([target, workload]) => {
-        const options = ['--runtime', 'docker', '--nemesis', 'all', '--nemesis-interval', '2', '--time-limit', '20'];
-        const { found } = ftest(target, '--workload', workload, ...options, '--store', stores);
-        const outcome = found.valid === true ? 'valid' : found.valid === false ? 'invalid' : (found.valid ?? 'failed');
-        const isLimit = outcome === 'invalid' && found.expected === 'limit';
-        return [isLimit ? 'with a known limitation' : outcome, `${target} ${workload}`];
-      });
-      rmSync(stores, { recursive: true, force: true });
-      const isRight = outcomes.every(([outcome]) => outcome === 'valid' || outcome === 'with a known limitation');
-      return { isRight, result: summarize(outcomes) };
-    },
+    summary: 'the reference targets and their workloads in Docker, under all faults',
+    full: { seconds: 20 },
+    // So short a run can end before each kind of fault has occurred.
+    smallest: { seconds: 4, workloadsPerTarget: 1, tolerated: ['unknown'] },
+    run: runInContainers,
   },
 };
 
-const chosen = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(parts);
-const unknown = chosen.filter((name) => parts[name] === undefined);
-if (unknown.length > 0) {
-  process.stderr.write(`unknown part ${unknown.join(', ')}: expected one of ${Object.keys(parts).join(', ')}\n`);
-  process.exit(254);
-}
-
-for (const name of chosen) {
-  const { what, run: runPart } = parts[name];
-  process.stdout.write(`\n== ${name}: ${what}\n`);
+function runPart(name, size) {
+  const { summary, run, [size]: settings = {} } = parts[name];
+  process.stdout.write(`\n== ${name}: ${summary}\n`);
   const began = performance.now();
-  const { isRight, result } = runPart();
+  const { hasPassed, result } = run(settings);
   const minutes = Math.ceil((performance.now() - began) / 60_000);
-  if (!isRight) process.exitCode = 1;
-  const commit = run('git', ['rev-parse', '--short', 'HEAD'], { wanted: true }).stdout.trim();
+  if (!hasPassed) process.exitCode = 1;
+  const commit = spawn('git', ['rev-parse', '--short', 'HEAD'], { isCaptured: true }).stdout.trim();
   const date = new Date().toISOString().slice(0, 10);
-  const line = `${date} ${commit} ${name} (${minutes} min): ${result}\n`;
+  const line = `${date} ${commit} ${name} (${size}, ${minutes} min): ${result}\n`;
   process.stdout.write(line);
   mkdirSync(store, { recursive: true });
   appendFileSync(join(store, 'nightly.log'), line);
 }
+
+const args = process.argv.slice(2);
+const named = args.filter((arg) => arg !== '--smallest');
+const unknown = named.filter((name) => !Object.hasOwn(parts, name));
+if (unknown.length > 0) {
+  const expected = `--smallest or some of these parts: ${Object.keys(parts).join(', ')}`;
+  process.stderr.write(`unknown argument ${unknown.join(', ')}: expected ${expected}\n`);
+  process.exit(254);
+}
+
+const size = args.includes('--smallest') ? 'smallest' : 'full';
+for (const name of named.length > 0 ? named : Object.keys(parts)) runPart(name, size);
