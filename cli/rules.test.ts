@@ -19,7 +19,7 @@ async function json(command: string) {
 
 function audited(sql: string) {
   writeFileSync(join(cwd, 'other.sql'), sql);
-  return ftestHere('seats --workload rush --audit other.sql --no-report'.split(' '), { cwd });
+  return ftestHere('seats --workload rush --audit other.sql --seed 1 --no-report'.split(' '), { cwd });
 }
 
 const hasPostgres = existsSync('/usr/lib/postgresql');
@@ -28,7 +28,7 @@ describe.skipIf(!hasPostgres)('a scenario in a config', () => {
   test('finds a race, which shrinks to no faults and replays', async () => {
     const { findings } = await json('explore seats --target-option bug=race --nemesis kill --seed 1 --shrink-for 600');
     const { shrunk } = findings[0];
-    expect(shrunk.headline.line).toEqual(mentioning('ftest.config.ts:25', '2 tickets exist'));
+    expect(shrunk.headline.line).toEqual(mentioning('ftest.config.ts:27', '2 tickets exist'));
     expect(shrunk.faults).toEqual({});
     expect((await ftestHere(['replay', shrunk.store], { cwd })).stdout).toContain('identical');
   });

@@ -1,8 +1,10 @@
 /** Runs shell scripts as test commands, against a counter whose additions read and then write through another node. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { temporaryFolder } from '../../cli/testing/ftest.ts';
 import { ftestHere, rejection } from '../../cli/testing/here.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
-import { folderWith } from '../../targets/real/databases/testing/target.ts';
 import { findProgram } from '../installed.ts';
 import { hasSupervisor } from '../sim/linux/testing/machines.ts';
 
@@ -30,7 +32,14 @@ attempt() { add -H 'Ftest-Attempt: 1' || true; }
 count_is() { count=$(curl -fsS "$FTEST_URL"); echo; echo "the count is $count"; [ "$count" = "$1" ]; }
 `;
 
-const projectWith = (script: string) => folderWith({ ...files, 'test.sh': `set -e\n${functions}${script}` });
+// All tests use one folder, so that they share the simulator's thread.
+const project = temporaryFolder();
+for (const [name, text] of Object.entries(files)) writeFileSync(join(project, name), text);
+
+function projectWith(script: string) {
+  writeFileSync(join(project, 'test.sh'), `set -e\n${functions}${script}`);
+  return project;
+}
 
 const command = ['--test', 'sh test.sh'];
 
@@ -102,7 +111,7 @@ describe.skipIf(!hasSupervisor || findProgram('curl') === undefined)('a test com
   test('has findings that shrink, and that replay only with the command', async () => {
     const cwd = projectWith('ftest /prepare; add; ftest /prepared; ftest /eventually; count_is 1');
     const line = ['counter', ...command, '--runtime', 'sim', '--seed', '1', '--nemesis', 'kill', '--json'];
-    const search = ['explore', ...line, '--workers', '1'];
+    const search = ['explore', ...line, '--workers', '1', '--shrink-for', '0.001', '--no-report'];
     const conditions = { cwd, oneCore: true };
     expect(await ftestHere(search, conditions)).toMatchObject({ code: 1 });
     expect(await ftestHere(['shrink', 'store/latest'], conditions)).toMatchObject(

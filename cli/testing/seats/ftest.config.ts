@@ -8,6 +8,8 @@ const seats = defineTarget({
   name: 'seats',
   defaultWorkload: 'sold-once',
   databases: { db: { kind: 'postgres', schema: beside('schema.sql') } },
+  roles: { app: { nodes: 1 } },
+  recoveryMs: 3000,
   clientPorts: [80],
   options: [{ name: 'bug', values: ['none', 'race', 'forget'], summary: 'The bug to plant.' }],
   plan: ({ ports, urls, options }) => ({
