@@ -30,6 +30,7 @@ function totalRows(tally: Tally): readonly (readonly string[])[] {
     ['runs', displayCount(tally.runs)],
     ['valid', displayCount(tally.valid)],
     ['invalid', displayCount(tally.invalid)],
+    ['known limitation', displayCount(tally.knownLimitations)],
     ['unknown', displayCount(tally.unknown)],
     ['errors', displayCount(tally.errors)],
     ['simulated', `${(tally.simulatedMs / 3_600_000).toFixed(1)} h`],

@@ -1,7 +1,7 @@
 /**
  * `npm run campaign -- TARGET`: runs a correct target under faults with many seeds. Each seed determines the cluster
- * size, the nemesis interval, and the load. Every run must be valid, and the campaign must reach all of the target's
- * coverage points.
+ * size, the nemesis interval, and the load. Every run must be valid or show only a known limitation, and the campaign must
+ * reach all of the target's coverage points.
  *
  * Exits with 1 if a run was invalid, 2 if a run was unknown or a coverage point was missed, 254 for bad arguments, and
  * 255 if a run threw.
@@ -88,9 +88,11 @@ const defaultOpTimeout = '5';
 /** Returns the simulator's nemeses under which all of the target's guarantees hold. */
 function toleratedNemeses({ guarantees = [] }: NodeSystem): readonly string[] {
   const refuses = simRuntime().refuses;
+  // A property that can fail even without faults would exclude every nemesis.
+  const guaranteed = guarantees.filter(({ property }) => !isKnownLimitation(guarantees, property, []));
   const isTolerated = (fault: FaultName): boolean =>
     refuses(fault) === undefined &&
-    (!beginsFault(fault) || guarantees.every(({ property }) => !isKnownLimitation(guarantees, property, [fault])));
+    (!beginsFault(fault) || guaranteed.every(({ property }) => !isKnownLimitation(guarantees, property, [fault])));
   // The upgrade nemesis needs a version to upgrade to.
   return [...createRegistry().nemeses.values()]
     .filter(({ name, faults, onRequest }) => name !== 'upgrade' && !onRequest && faults.every(isTolerated))
@@ -140,7 +142,7 @@ async function runAll(campaign: Campaign): Promise<Tally> {
       try {
         const results = await pool.run(spec);
         tally.add(results);
-        if (results.valid !== true) report(spec, reasons(results));
+        if (results.valid !== true && results.expected !== 'limit') report(spec, reasons(results));
       } catch (error) {
         if (error instanceof Error && error.name === 'SpecError') throw BadInput.invalidValue(error.message);
         tally.addError();

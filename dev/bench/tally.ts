@@ -13,6 +13,8 @@ export class Tally {
   runs = 0;
   valid = 0;
   invalid = 0;
+  /** The number of runs whose violations are all known limitations. They do not count as invalid. */
+  knownLimitations = 0;
   unknown = 0;
   /** The number of runs without a verdict, because the harness or a node threw. */
   errors = 0;
@@ -26,6 +28,7 @@ export class Tally {
     this.runs++;
     if (results.valid === 'unknown') this.unknown++;
     else if (results.valid) this.valid++;
+    else if (results.expected === 'limit') this.knownLimitations++;
     else this.invalid++;
     for (const outcome of ['invoke', 'ok', 'fail', 'info'] as const) this.ops[outcome] += results.stats[outcome];
     this.simulatedMs += results.simulatedMs;
