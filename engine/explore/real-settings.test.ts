@@ -65,8 +65,10 @@ test.each([...new Set(['redis', ...others])])(
     const tests = await draws({ target, ...(target === 'redis' && { nodes: 1 }) }, 16);
     if (target === 'redis') expect(tests.some(({ faults }) => faults.length > 0)).toBe(true);
     for (const { spec, guarantees, checkers, faults } of tests) {
+      // A run can still violate a weaker model that holds under its faults.
+      const weakest = guarantees.map((each) => ({ ...each, under: each.still?.under ?? each.under }));
       const voided = (begun) =>
-        checkers.map(({ name }) => name).filter((name) => isKnownLimitation(guarantees, name, begun));
+        checkers.map(({ name }) => name).filter((name) => isKnownLimitation(weakest, name, begun));
       expect(voided(faults.filter(beginsFault)), reproduceCommand(spec)).toEqual(voided([]));
     }
   },
