@@ -1,7 +1,6 @@
 /** Tests the container options without starting any container. */
 import { describe, expect, test } from 'vitest';
 import { reproduceCommand } from '../harness/results/results.ts';
-import { ftest } from './testing/ftest.ts';
 import { ftestHere, rejection } from './testing/here.ts';
 import { specOfCommand } from './testing/spec-of.ts';
 
@@ -15,7 +14,7 @@ describe('a container-only target', () => {
   });
 
   test('is listed with its runtimes and options', async () => {
-    const { targets } = JSON.parse((await ftest(['list', 'targets', '--json'])).stdout);
+    const { targets } = JSON.parse((await ftestHere(['list', 'targets', '--json'])).stdout);
     const named = (name: string) => targets.find((target: { name: string }) => target.name === name);
     expect(named('etcd').runtimes).toEqual(['docker', 'namespace', 'sim']);
     expect(named('etcd').options).toContain('reads=linearizable|serializable');

@@ -1,5 +1,4 @@
 /** Runs the manual's example service in containers or namespaces. Runtimes that are unavailable are skipped. */
-import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -9,7 +8,8 @@ import { casesIf } from '../dev/testing/outside.ts';
 import type { Results } from '../harness/results/results.ts';
 import { runsOf, whyNoDocker } from '../runtime/testing/docker.ts';
 import { namespaceRunsOf, whyNoNamespaces } from '../runtime/testing/namespaces.ts';
-import { ftest, temporaryFolder } from './testing/ftest.ts';
+import { temporaryFolder } from './testing/ftest.ts';
+import { ftestHere } from './testing/here.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const folder = temporaryFolder();
@@ -35,9 +35,8 @@ test.each(subjects)(
     // The seed fixes the order of the kills, but not their timing.
     const args = [...line.split(' '), '--seed', '1', '--json', '--quiet', '--no-report'];
     async function run(): Promise<Results> {
-      const running = execFile(process.execPath, [join(root, 'dist/cli/main.js'), ...args], { cwd: folder });
-      const stdout = (await running.stdout?.toArray())?.join('') as string;
-      expect(await runsOf((owner) => owner === running.pid)).toEqual(new Set());
+      const { stdout } = await ftestHere(args, { cwd: folder, oneCore: true });
+      expect(await runsOf((owner) => owner === process.pid)).toEqual(new Set());
       return JSON.parse(stdout) as Results;
     }
     let results = await run();
@@ -47,7 +46,7 @@ test.each(subjects)(
     expect(results.checkers.linearizable).toMatchObject({ valid: false });
     expect(results.reproduce).toContain(' --config ftest.config.ts ');
 
-    const { stdout: seen } = await ftest(['doctor', '--json'], { cwd: folder });
+    const { stdout: seen } = await ftestHere(['doctor', '--json'], { cwd: folder });
     const [partition] = JSON.parse(seen).faults;
     expect(partition).toMatchObject({ nemesis: 'partition', refusals: { [runtime]: null, 'late-store': null } });
   },

@@ -79,7 +79,7 @@ describe('Ctrl-C', () => {
 
   test('stops --runs and reports the completed runs', async () => {
     const many = ['raft', '--runs', '100000', '--time-limit', '1', '--seed', '1', '--json'];
-    const { code, stdout } = await ftest(many, { cwd, onStderr: interruptAt(/runs? done/) });
+    const { code, stdout } = await ftest(many, { cwd, oneCore: true, onStderr: interruptAt(/runs? done/) });
     expect(code).toBe(2);
     const results = JSON.parse(stdout);
     expect(results).toMatchObject({ valid: 'unknown', failed: 0, interrupted: true, firstFailure: null });

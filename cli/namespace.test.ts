@@ -57,13 +57,17 @@ const mayBeRoot =
  */
 async function killed(folder: string, ...words: readonly string[]) {
   const run = (timeLimit: string) =>
-    spawn(process.execPath, [fileURLToPath(program), ...words, '--nemesis', 'partition', '--time-limit', timeLimit], {
-      ...caller,
-      cwd: folder,
-      env: { ...process.env, TMPDIR: join(folder, 'tmp') },
-      stdio: ['ignore', 'ignore', 'pipe'],
-    });
-  for (const path of [folder, join(folder, 'tmp')]) {
+    spawn(
+      process.execPath,
+      [fileURLToPath(program), ...words, '--no-report', '--nemesis', 'partition', '--time-limit', timeLimit],
+      {
+        ...caller,
+        cwd: folder,
+        env: { ...process.env, TMPDIR: join(folder, 'tmp') },
+        stdio: ['ignore', 'ignore', 'pipe'],
+      },
+    );
+  for (const path of [cwd, folder, join(folder, 'tmp')]) {
     mkdirSync(path, { recursive: true });
     chownSync(path, caller.uid, caller.gid);
   }
@@ -93,11 +97,10 @@ test.skipIf(!mayBeRoot)('without root, partitions work and a killed run leaves o
 
 test.skipIf(!canRead)('a killed run of plain processes leaves nothing behind', async () => {
   const folder = join(cwd, 'plain');
-  chownSync(cwd, caller.uid, caller.gid);
   mkdirSync(folder);
   const server = fileURLToPath(new URL('./testing/http-register.js', import.meta.url));
   await ftestHere(['init', '--command', `${shellWord(process.execPath)} ${shellWord(server)}`], { cwd: folder });
-  const { left, code, leftThen } = await killed(folder, 'my-service');
+  const { left, code, leftThen } = await killed(folder, 'my-service', '--rate', '20', '--settle', '0.5');
   expect([0, 2]).toContain(code);
   expect([left, leftThen]).toEqual([[], []]);
 });

@@ -35,7 +35,7 @@ describe('a simulated Maelstrom program', () => {
     const { results } = await simulate('gossip', options);
     expect(results).toMatchObject({ valid: true, runtime: 'sim' });
     const words = results.reproduce.slice(results.reproduce.indexOf('--bin')).split(' ');
-    const { stdout } = await ftest(['--json', '--no-report', ...words], { cwd });
+    const { stdout } = await ftest(['--json', '--no-report', ...words], { cwd, oneCore: true });
     expect(JSON.parse(stdout).history).toEqual(results.history);
     expect((await simulate('gossip', { ...options, seed: 2 })).results.history).not.toEqual(results.history);
   });
@@ -97,13 +97,16 @@ describe('a simulated Maelstrom program', () => {
       '--no-report',
       '--json',
     ];
-    const explored = await ftestHere(['explore', '--bin', 'node', ...options, ...search, '--', bin, 'once'], { cwd });
+    const explored = await ftestHere(['explore', '--bin', 'node', ...options, ...search, '--', bin, 'once'], {
+      cwd,
+      oneCore: true,
+    });
     expect(explored.code, explored.stderr).toBe(1);
     const [{ schedule: file, shrunk }] = JSON.parse(explored.stdout).findings;
     expect(readFileSync(join(cwd, file), 'utf8')).toEqual(mentioning('bin: node', 'once'));
-    const again = await ftestHere(['--schedule', file, '--no-report', '--json'], { cwd });
+    const again = await ftestHere(['--schedule', file, '--no-report', '--json'], { cwd, oneCore: true });
     expect(JSON.parse(again.stdout)).toMatchObject({ valid: false, history: shrunk.history });
-    const fixed = await ftestHere(['--bin', bin, '--schedule', file, '--no-report'], { cwd });
+    const fixed = await ftestHere(['--bin', bin, '--schedule', file, '--no-report'], { cwd, oneCore: true });
     expect(fixed.code, fixed.stderr).toBe(0);
   });
 

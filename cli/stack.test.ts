@@ -3,17 +3,16 @@ import { once } from 'node:events';
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { execa } from 'execa';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { mentioning } from '../dev/testing/error-with.ts';
 import { expectValid, reasonsOf } from '../dev/testing/verdicts.ts';
 import { findCompose } from '../runtime/compose/command.ts';
+import { findProgram } from '../runtime/installed.ts';
 import { connectEngine } from '../runtime/real/docker/engine.ts';
-import { ensureNodeImage } from '../runtime/real/docker/images.ts';
+import { ensureMachineImage, ensureNodeImage } from '../runtime/real/docker/images.ts';
 import { runsOf, whyNoDocker } from '../runtime/testing/docker.ts';
 import { withEnoughTime } from './testing/enough-time.ts';
-import { environmentOf, program, temporaryFolder } from './testing/ftest.ts';
+import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
 
 const hasCompose = await findCompose().then(Boolean, () => false);
@@ -31,7 +30,7 @@ services:
     container_name: shop_db
     volumes: ['data:/data', './seed:/seed']
     depends_on: { migrate: { condition: service_completed_successfully } }
-    healthcheck: { test: [CMD, /service, health], interval: 1s, retries: 120 }
+    healthcheck: { test: [CMD, /service, health], interval: 3s, retries: 120 }
   app:
     <<: *service
     command: [app]
@@ -118,13 +117,14 @@ async function project(name, bug) {
 
 /** Runs ftest, and checks that it left nothing behind and did not change the user's files. */
 async function run(args, cwd) {
-  const command = [fileURLToPath(program), ...args, '--json', '--seed', '1'];
-  const running = execa(process.execPath, command, { cwd, env: environmentOf({}), reject: false });
-  const { exitCode, stdout, stderr } = await running;
+  const { code, stdout, stderr } = await ftestHere([...args, '--json', '--seed', '1', '--no-report'], {
+    cwd,
+    oneCore: true,
+  });
   expect(stdout, stderr).not.toBe('');
-  expect(await runsOf((owner) => owner === running.pid)).toEqual(new Set());
+  expect(await runsOf((owner) => owner === process.pid)).toEqual(new Set());
   expect(readFileSync(join(cwd, 'seed/count'), 'utf8')).toBe('0');
-  return { code: exitCode, stdout, stderr };
+  return { code, stdout, stderr };
 }
 
 describe.skipIf(!hasCompose || whyNoDocker !== undefined)('a running stack', () => {
@@ -216,8 +216,14 @@ const withClient = [
 const afterMigration = { depends_on: { migrate: { condition: 'service_completed_successfully' } } };
 
 describe.skipIf(!hasCompose || whyNoDocker !== undefined)('a stack with a client', () => {
-  test('runs in the simulator', async () => {
-    const cwd = await scripted('simulated-client', { app: [listen, { build: '.' }] });
+  const busybox = findProgram('busybox');
+
+  // An image with Node.js would take much longer to export and unpack.
+  test.skipIf(busybox === undefined)('runs in the simulator', async () => {
+    const { docker } = await connectEngine();
+    const image = await ensureMachineImage(docker, 'ftest/machine', [{ from: busybox, to: '/bin/busybox' }]);
+    const app = ['', { build: '.', entrypoint: ['/bin/busybox', 'httpd', '-f', '-p', '0.0.0.0:8000'] }];
+    const cwd = await scripted('simulated-client', { app }, { Dockerfile: `FROM ${image}\nEXPOSE 8000\n` });
     expectValid(JSON.parse((await run([...withClient, '--runtime', 'sim', '--time-limit', '2'], cwd)).stdout));
   });
 

@@ -1,13 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { execaNode } from 'execa';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
+import { temporaryFolder } from './testing/ftest.ts';
+import { ftestHere } from './testing/here.ts';
 
-const main = fileURLToPath(new URL('../dist/cli/main.js', import.meta.url));
-const cwd = mkdtempSync(join(tmpdir(), 'ftest-warm-up-'));
-afterAll(() => rmSync(cwd, { recursive: true }));
+const cwd = temporaryFolder();
 
 const lateEcho = `#!/usr/bin/env node
 const servesAt = Date.now() + 700;
@@ -22,7 +19,7 @@ test('--warm-up delays the load until a program serves', async () => {
   writeFileSync(join(cwd, 'echo.js'), lateEcho, { mode: 0o755 });
   const command = 'test -w echo --bin ./echo.js --runtime sim --seed 1 --time-limit 0.2 --rate 100 --no-report --json';
   const verdictWith = async (...args) => {
-    const { stdout } = await execaNode(main, [...command.split(' '), ...args], { cwd, reject: false });
+    const { stdout } = await ftestHere([...command.split(' '), ...args], { cwd, oneCore: true });
     return JSON.parse(stdout).valid;
   };
   expect([await verdictWith(), await verdictWith('--warm-up', '1')]).toEqual([false, true]);

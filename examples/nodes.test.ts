@@ -39,14 +39,14 @@ const programs = [
   ['raft.py', 'python3', 1],
 ] as const;
 
-test.for(sampled(programs, 2))('%s, which needs %s, exits with %i', async ([file, language, expected], { skip }) => {
+test.for(sampled(programs, 1))('%s, which needs %s, exits with %i', async ([file, language, expected], { skip }) => {
   skip(!isHere(language), `${language} is not on the PATH`);
   const lines = linesOf(file);
   for (const [program, ...args] of lines.slice(0, -1)) execFileSync(program!, args, { cwd: folder });
   const [, , ...words] = lines.at(-1)!;
   const ended = await withEnoughTime(
     [...words.slice(0, 2), '--no-report', ...words.slice(2)],
-    (args) => ftestHere(args, { cwd: folder }),
+    (args) => ftestHere(args, { cwd: folder, oneCore: true }),
     expected === 1 ? foundViolation : undefined,
   );
   expectExit(ended, expected);

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { temporaryFolder } from '../cli/testing/ftest.ts';
+import { sampled } from '../dev/testing/cases.ts';
 import { defineCluster, defineStack, defineStateMachine, defineTarget, Outbox, run } from '../index.ts';
 import { hasSupervisor } from './sim/linux/testing/machines.ts';
 import { whyNoDocker } from './testing/docker.ts';
@@ -74,41 +75,47 @@ const realRuntimes = [
 ];
 const simulators = [{ runtime: 'sim' }, { runtime: 'sim', supervised: true, missing: !hasSupervisor }];
 
+const serverTests = {
+  async 'fails by its terms, its digests, and its assertions'(options) {
+    const polls = { n1: 0, n2: 0 };
+    const set = replicatedSet({ diverges: false });
+    const fields = {
+      ...set,
+      setUp: () => set.setUp().then(() => void Object.assign(polls, { n1: 0, n2: 0 })),
+      async status({ node }) {
+        polls[node]++;
+        return { role: 'leader', term: 1, primary: true };
+      },
+      settled: async () => polls.n1 > 2 && polls.n2 > 2,
+      digests: async (endpoints) => endpoints.map(({ node }) => ({ node, position: 'the end', digest: node })),
+    };
+    const target = serverWith(fields, `console.error(${JSON.stringify(failedAssertion)})`);
+    const results = await resultsOf({ target, ...options });
+    expect(failedIn(results).sort()).toEqual(['assertions', 'convergence', 'invariants']);
+    expect(results.brokenInvariants).toMatchObject([{ name: 'election-safety' }]);
+    expect(skippedIn(results)).toEqual(['invariants']);
+  },
+
+  async 'fails by its final reads, and lists the checks that had no data'(options) {
+    const fail = () => Promise.reject(new Error('no such route'));
+    const target = serverWith({ ...replicatedSet({ diverges: true }), status: fail, digests: fail });
+    const results = await resultsOf({ target, ...options });
+    expect(failedIn(results)).toEqual(expect.arrayContaining(['set', 'convergence']));
+    expect(skippedIn(results)).toEqual(['invariants', 'raftTerms', 'digests']);
+    expect(results.warnings.join()).toContain('no such route');
+  },
+
+  async 'is not valid if it never settles'(options) {
+    const target = serverWith({ ...replicatedSet({ diverges: false }), settled: async () => false });
+    expect(failedIn(await resultsOf({ target, settleTimeoutMs: 500, ...options }))).toContain('recovery');
+  },
+};
+
 for (const { missing, ...options } of [...simulators, ...realRuntimes])
   describe.skipIf(missing)(`a server in ${options.supervised ? 'the supervisor' : options.runtime}`, () => {
-    test('fails by its terms, its digests, and its assertions', async () => {
-      const polls = { n1: 0, n2: 0 };
-      const set = replicatedSet({ diverges: false });
-      const fields = {
-        ...set,
-        setUp: () => set.setUp().then(() => void Object.assign(polls, { n1: 0, n2: 0 })),
-        async status({ node }) {
-          polls[node]++;
-          return { role: 'leader', term: 1, primary: true };
-        },
-        settled: async () => polls.n1 > 2 && polls.n2 > 2,
-        digests: async (endpoints) => endpoints.map(({ node }) => ({ node, position: 'the end', digest: node })),
-      };
-      const target = serverWith(fields, `console.error(${JSON.stringify(failedAssertion)})`);
-      const results = await resultsOf({ target, ...options });
-      expect(failedIn(results).sort()).toEqual(['assertions', 'convergence', 'invariants']);
-      expect(results.brokenInvariants).toMatchObject([{ name: 'election-safety' }]);
-      expect(skippedIn(results)).toEqual(['invariants']);
-    });
-
-    test('fails by its final reads, and lists the checks that had no data', async () => {
-      const fail = () => Promise.reject(new Error('no such route'));
-      const target = serverWith({ ...replicatedSet({ diverges: true }), status: fail, digests: fail });
-      const results = await resultsOf({ target, ...options });
-      expect(failedIn(results)).toEqual(expect.arrayContaining(['set', 'convergence']));
-      expect(skippedIn(results)).toEqual(['invariants', 'raftTerms', 'digests']);
-      expect(results.warnings.join()).toContain('no such route');
-    });
-
-    test('is not valid if it never settles', async () => {
-      const target = serverWith({ ...replicatedSet({ diverges: false }), settled: async () => false });
-      expect(failedIn(await resultsOf({ target, settleTimeoutMs: 500, ...options }))).toContain('recovery');
-    });
+    const all = Object.entries(serverTests);
+    // Containers are slow to start, and share the code of these checks with namespaces.
+    test.each(options.runtime === 'docker' ? sampled(all, 1) : all)('%s', (_, body) => body(options));
   });
 
 test('digests at different positions are listed as skipped', async () => {

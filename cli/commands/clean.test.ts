@@ -36,6 +36,7 @@ describe.skipIf(whyNoDocker !== undefined)('ftest --runtime docker', () => {
     let [acted, stops] = [false, false];
     return ftest([...docker, ...faults, '--store', store], {
       cwd,
+      oneCore: true,
       onStderr: (text, kill) => {
         if (!stops && text.includes('stopping')) {
           stops = true;
@@ -58,7 +59,7 @@ describe.skipIf(whyNoDocker !== undefined)('ftest --runtime docker', () => {
     expect(run).not.toBe('');
     const { stdout, code } = await ftestHere(['check', 'killed/latest', '--json'], { cwd });
     expect([code, JSON.parse(stdout).valid]).toEqual([0, true]);
-    const next = await ftest([...docker, '--time-limit', '1', '--store', 'next'], { cwd });
+    const next = await ftestHere([...docker, '--time-limit', '1', '--store', 'next'], { cwd, oneCore: true });
     // On a busy machine, a one-second run can be unknown.
     expect([0, 2], next.stderr).toContain(next.code);
     expect(await runsOf(() => true)).not.toContain(run);
@@ -90,7 +91,7 @@ describe.skipIf(whyNoDocker !== undefined)('ftest --runtime docker', () => {
   });
 
   test('ftest doctor reports Docker as usable', async () => {
-    const { stdout, code } = await ftest(['doctor', '--json']);
+    const { stdout, code } = await ftestHere(['doctor', '--json']);
     const { docker, findings, faults } = JSON.parse(stdout);
     expect([code, docker]).toEqual([0, true]);
     expect(findings.map(({ name }: { name: string }) => name)).toEqual(

@@ -92,10 +92,14 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
 
   async function expectAccessible(page: Page): Promise<void> {
     await page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'));
-    for (const colorScheme of ['light', 'dark'] as const) {
-      await page.emulateMedia({ colorScheme });
-      expect((await page.evaluate<{ violations: unknown[] }>('axe.run()')).violations).toEqual([]);
-    }
+    const violationsOf = async (options) => {
+      const script = `axe.run(${JSON.stringify({ ...options, resultTypes: ['violations'] })})`;
+      return (await page.evaluate<{ violations: unknown[] }>(script)).violations;
+    };
+    expect(await violationsOf({})).toEqual([]);
+    // The dark theme changes only colors.
+    await page.emulateMedia({ colorScheme: 'dark' });
+    expect(await violationsOf({ runOnly: ['color-contrast', 'link-in-text-block'] })).toEqual([]);
   }
 
   test('steps through and edits a violation, and the saved schedule reproduces the edited run', async () => {

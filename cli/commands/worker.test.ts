@@ -95,9 +95,9 @@ describe.skipIf(findProgram('redis-server') === undefined)('with a queue', () =>
       '--seed',
       '1',
       '--time-limit',
-      '5',
+      '1',
       '--runs',
-      '5000',
+      '25000',
       '--json',
       '--no-report',
       '--queue',
@@ -105,6 +105,7 @@ describe.skipIf(findProgram('redis-server') === undefined)('with a queue', () =>
     ];
     const { code, stdout } = await ftest(line, {
       cwd,
+      oneCore: true,
       onStderr: (text, kill) => {
         if (hasStopped || !/runs? done/.test(text)) return;
         hasStopped = true;

@@ -39,6 +39,8 @@ test('a run reports two leaders of one term, and diverged replicas as its headli
     runtime: 'process',
     nodes: 2,
     timeLimitMs: 200,
+    // Checking the file takes much longer if the set has more elements.
+    rate: 10,
     seed: 1,
   });
   expect(results.brokenInvariants).toMatchObject([{ name: 'election-safety' }]);

@@ -172,7 +172,9 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     expect(violations).toEqual([]);
     // The dark theme changes only colors, so only contrast needs checking.
     await page.emulateMedia({ colorScheme: 'dark' });
-    const dark = await page.evaluate<{ violations: unknown[] }>(`axe.run({ runOnly: ['color-contrast'] })`);
+    const dark = await page.evaluate<{ violations: unknown[] }>(
+      `axe.run({ runOnly: ['color-contrast'], resultTypes: ['violations'] })`,
+    );
     expect(dark.violations).toEqual([]);
   }
 
@@ -451,13 +453,13 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
   });
 
   test('a report of more than 100,000 ops embeds a sample and fetches the rest', async () => {
-    const sample = sampleRun({ ops: 200_000 });
+    const sample = sampleRun({ ops: 110_000 });
     const history = History.from(sample.history.ops);
     const line = { timeNs: 0, node: 'n1', text: 'starts' };
     const logs = { near: (timeNs: number) => ({ lines: [{ ...line, timeNs }], isAll: false }) };
     const html = renderHtml({ ...sample, history, logs }, assets);
     const { page, complaints } = await openPage(html, '#over-time');
-    const held = /([\d,]+) of 200,000 ops/.exec((await page.locator('#setup').textContent())!)![1]!;
+    const held = /([\d,]+) of 110,000 ops/.exec((await page.locator('#setup').textContent())!)![1]!;
     expect(Number(held.replaceAll(',', ''))).toBeLessThan(100_000);
     expect(await colours(page, '#overview .uplot canvas')).toBeGreaterThan(10);
     expect(complaints).toEqual([]);
@@ -486,7 +488,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     const secondsOfLog = async () => Number.parseFloat((await page.locator('#log-lines tbody').textContent())!);
     await expect.poll(secondsOfLog).toBeCloseTo(history.time(inside) / 1e9, -1);
     await page.keyboard.press('0');
-    await expect.poll(() => page.locator('#ops-rest').textContent()).toMatch(/200,000 ops.*zoom in/);
+    await expect.poll(() => page.locator('#ops-rest').textContent()).toMatch(/110,000 ops.*zoom in/);
     expect(complaints).toEqual([]);
     await page.close();
   });

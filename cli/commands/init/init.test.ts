@@ -41,7 +41,7 @@ test('the generated service config passes the printed command', async () => {
   const { code, stdout, stderr } = await ftestHere(['init', '--command', command, '--port', '7001'], { cwd });
   expect(code, stderr).toBe(0);
   expect(stdout).not.toContain('Defaults');
-  const line = [...printedCommand(stdout), '--time-limit', '2', '--op-timeout', '1', '--no-report'];
+  const line = [...printedCommand(stdout), '--time-limit', '2', '--op-timeout', '1', '--settle', '0.5', '--no-report'];
   const passed = /my-service.*✓ linearizable.*✓ recovery/s;
   // So short a run is unknown if one of its faults was not injected in time.
   const isEnough = ({ code, stdout }) => code !== 2 || passed.test(stdout);

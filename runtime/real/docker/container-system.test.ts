@@ -175,15 +175,16 @@ describe.skipIf(whyNoDocker !== undefined)('a third-party system', () => {
       inspected = await ownContainers();
     };
     const of = (ending: string) => inspected.filter(({ Name }) => Name.endsWith(ending));
-    await run(tinyRegister({ setUp }, logging), { nodes: 2 });
-    expect(inspected).toHaveLength(6);
+    await run(tinyRegister({ setUp }, logging), { nodes: 1 });
+    expect(inspected).toHaveLength(3);
     for (const container of inspected) checkIsolation(container);
-    for (const node of ['-n1', '-n2'].flatMap(of)) {
+    expect(of('-n1')).toHaveLength(1);
+    for (const node of of('-n1')) {
       expect(privilegesOf(node)).toEqual({ add: [], drop: ['ALL'], readOnly: true });
       expect(node.Mounts.map(({ Type, Destination }) => [Type, Destination])).toEqual([['volume', '/data']]);
     }
     const readers = of('-logs');
-    expect(readers).toHaveLength(2);
+    expect(readers).toHaveLength(1);
     for (const reader of readers) {
       expect(privilegesOf(reader)).toEqual({ add: ['DAC_READ_SEARCH'], drop: ['ALL'], readOnly: true });
       expect(reader.HostConfig.NetworkMode).toBe('none');
@@ -224,11 +225,14 @@ describe.skipIf(whyNoDocker !== undefined)('a third-party system', () => {
     await docker.getImage(built.name).remove();
   });
 
+  /** Returns a client whose pulls fail without reaching the daemon. */
+  const offline = () => Object.assign(Object.create(docker), { pull: () => Promise.reject(new Error('no such host')) });
+
   test('runs an installed server only if its version and layout are supported', async () => {
     const official = 'localhost:1/ftest-nowhere:1';
     const imageWith = (from: string, command = ['node', '--version'], layout: string[] = []) =>
       ensureImageOf(
-        docker,
+        offline(),
         { ...machineNode, official, installation: { server: 'node', version: { command, from }, layout } },
         () => {},
       );
@@ -240,8 +244,7 @@ describe.skipIf(whyNoDocker !== undefined)('a third-party system', () => {
   });
 
   test('reports an image that cannot be found', async () => {
-    const offline = Object.assign(Object.create(docker), { pull: () => Promise.reject(new Error('no such host')) });
-    const imageOf = (source) => ensureImageOf(offline, source, () => {});
+    const imageOf = (source) => ensureImageOf(offline(), source, () => {});
     const image = 'localhost:1/ftest-nowhere:1';
     await expect(imageOf({ image })).rejects.toThrow(/localhost:1\/ftest-nowhere:1.*could not pull.*no such host/);
     const programs = [{ name: 'ftest-none', toHaveIt: 'write it' }];

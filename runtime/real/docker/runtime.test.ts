@@ -7,7 +7,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { expectValid } from '../../../dev/testing/verdicts.ts';
 import { raft } from '../../../targets/reference/raft/system.ts';
 import { runLabel } from '../../os/labels.ts';
@@ -26,18 +26,13 @@ import {
   Stage,
   wait,
 } from '../../testing/script.ts';
-import { connectEngine, DockerFailed } from './engine.ts';
+import { connectEngine } from './engine.ts';
 import { ensureImageOf } from './image-sources.ts';
 import { ensureNodeImage, nodeBinary } from './images.ts';
 import { belongsToRun, remove } from './leftovers.ts';
 import { dockerRuntime } from './runtime.ts';
 
 if (whyNoDocker !== undefined) process.stderr.write(`tests of the Docker runtime are skipped: ${whyNoDocker}\n`);
-
-vi.mock('./leftovers.ts', async (original) => {
-  const actual = await original<typeof import('./leftovers.ts')>();
-  return { ...actual, remove: vi.fn(actual.remove) };
-});
 
 const link = (from: string, to: string) => ({ from, to });
 
@@ -59,6 +54,13 @@ describe.skipIf(whyNoDocker !== undefined)('in containers', () => {
     const label = [...(await ownRuns())].map((run) => `${runLabel}=${run}`);
     const list = await docker.listContainers({ all: true, filters: { label } });
     return Promise.all(list.map(({ Id }) => docker.getContainer(Id).inspect()));
+  }
+
+  /** Makes the next cleanup fail when it lists the volumes. */
+  function failNextCleanup(): void {
+    const listVolumes = vi.spyOn(Object.getPrototypeOf(docker), 'listVolumes');
+    listVolumes.mockRejectedValueOnce(new Error('too busy'));
+    onTestFinished(() => listVolumes.mockRestore());
   }
 
   /** Lets a script wait for a promise. */
@@ -179,7 +181,7 @@ describe.skipIf(whyNoDocker !== undefined)('in containers', () => {
   });
 
   test('a failed cleanup before or after a run is reported but does not fail the run', async () => {
-    vi.mocked(remove).mockRejectedValueOnce(new DockerFailed('Docker could not remove a network: too busy'));
+    failNextCleanup();
     const Image = await ensureNodeImage(docker);
     const Cmd = [nodeBinary, '-e', 'setInterval(() => {}, 1000)'];
     let stranger: Docker.Container | undefined;
@@ -204,16 +206,17 @@ describe.skipIf(whyNoDocker !== undefined)('in containers', () => {
   });
 
   test('an unsupported fault is refused with its reason, even if the cleanup fails too', async () => {
-    const nothing = { containers: 0, volumes: 0, networks: 0 };
-    vi.mocked(remove).mockResolvedValueOnce(nothing).mockRejectedValueOnce(new DockerFailed('too busy'));
     const runtime = await puppetRuntime();
     expect(runtime.refuses('corrupt')).toContain('TCP');
     expect(runtime.refuses('partition')).toBeUndefined();
     const run = runScript(runtime, 1, function* () {
+      failNextCleanup();
       yield* inject({ f: 'ignored-fsync', nodes: ['n1'] });
     });
     await expect(run).rejects.toThrow('ignored-fsync');
-    for (const each of await ownRuns()) await remove(docker, belongsToRun(each));
+    const left = await ownRuns();
+    for (const each of left) await remove(docker, belongsToRun(each));
+    expect(left.size).toBe(1);
   });
 
   test('a kept run stays up and prints how to inspect it', async () => {
@@ -235,7 +238,7 @@ describe.skipIf(whyNoDocker !== undefined)('in containers', () => {
     vi.stubEnv('DOCKER_HOST', await proxy.listen());
     const runtime = await puppetRuntime();
     vi.unstubAllEnvs();
-    const run = runScript(runtime, 2, function* () {
+    const run = runScript(runtime, 1, function* () {
       proxy.die();
       yield* perform('n1', { effects: [], reply: 'never' });
     });

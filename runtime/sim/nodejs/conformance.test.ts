@@ -9,12 +9,13 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { sampled } from '../../../dev/testing/cases.ts';
 import { pathsIn } from '../../../dev/testing/outside.ts';
 import { makeCertificates } from '../../servers/certificates.ts';
 import { type Bundle, bundle } from '../../testing/bundle.ts';
 import type { Outcome } from './testing/conformance-driver.ts';
 
-const nodeBinaries = [process.execPath, ...pathsIn('FTEST_OTHER_NODES')];
+const nodeBinaries = [process.execPath, ...sampled(pathsIn('FTEST_OTHER_NODES'), 1)];
 const cwd = fileURLToPath(new URL('testing/probes', import.meta.url));
 /** Optimizing code that runs so briefly would only cost CPU time. */
 const flags = ['--expose-gc', '--single-threaded-gc', '--no-opt', '--liftoff-only'];

@@ -11,9 +11,12 @@ import { useCluster } from '../testing/cluster.ts';
 const installed = fileURLToPath(new URL('../../../../node_modules/typescript', import.meta.url));
 const compilers = [installed, ...pathsIn('FTEST_OTHER_COMPILERS')];
 
+/** Parsing the default libraries would take most of each compilation. */
+const lib = ['es5', 'es2015.promise'];
+
 const tsconfig = (compilerOptions, rest = {}) => ({
   'tsconfig.json': JSON.stringify({
-    compilerOptions: { target: 'es2021', module: 'commonjs', ...compilerOptions },
+    compilerOptions: { target: 'es2021', module: 'commonjs', lib, ...compilerOptions },
     ...rest,
   }),
 });
@@ -158,10 +161,15 @@ describe.each([...compilers, 'no compiler'])('TypeScript with %s', (compiler) =>
   });
 
   test('a changed constant reaches the files that inline it', async () => {
-    writeFileSync(join(folder, 'user.ts'), `import { E } from './constants'; console.log(E.A)`);
+    const project = join(folder, 'inlined');
+    mkdirSync(project);
+    writeFileSync(join(project, 'tsconfig.json'), tsconfig({})['tsconfig.json']);
+    writeFileSync(join(project, 'user.ts'), `import { E } from './constants'; console.log(E.A)`);
     for (const value of ['1', '22']) {
-      writeFileSync(join(folder, 'constants.ts'), `export const enum E { A = ${value} }`);
-      const { n1 } = await inCluster(({ n1 }) => n1.run(`() => { require('ts-node/register'); require('./user.ts') }`));
+      writeFileSync(join(project, 'constants.ts'), `export const enum E { A = ${value} }`);
+      const { n1 } = await inCluster(({ n1 }) =>
+        n1.run(`() => { require('ts-node/register'); require('./inlined/user.ts') }`),
+      );
       expect(n1.lines).toEqual([value]);
     }
   });
