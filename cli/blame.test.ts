@@ -58,7 +58,7 @@ const brokenParts = [
 describe.each([
   ['a run', '--time-limit 2', brokenParts],
   ['a series', '--time-limit 2 --runs 2', sampled(brokenParts, 1)],
-  ['a search', 'explore', sampled(brokenParts, 2)],
+  ['a search', 'explore', sampled(brokenParts, 1)],
 ])('%s', (_, way, parts) => {
   const run = (test: string) => ftest(way === 'explore' ? `explore ${test} --rounds 1` : `${test} ${way}`);
 

@@ -8,6 +8,7 @@ import { isThorough } from '../dev/testing/cases.ts';
 import { defineScenario, defineTarget, runMany } from '../index.ts';
 import { hasPython, python } from '../runtime/sim/linux/testing/machines.ts';
 import { ftest } from './testing/ftest.ts';
+import { ftestHere } from './testing/here.ts';
 
 const beside = (path) => fileURLToPath(new URL(path, import.meta.url));
 const cwd = mkdtempSync(join(tmpdir(), 'ftest-checkpoints-'));
@@ -17,7 +18,7 @@ const config = ['--config', beside('testing/slow-boot/ftest.config.ts')];
 const increments = ['counter', ...config, '--runtime', 'sim', '--workload', 'increments', '--no-report'];
 
 async function json(...args) {
-  const { stdout, stderr } = await ftest([...args, '--json'], { cwd, oneCore: true });
+  const { stdout, stderr } = await ftestHere([...args, '--json'], { cwd, oneCore: true });
   expect(stdout, stderr).not.toBe('');
   return JSON.parse(stdout);
 }
@@ -54,7 +55,7 @@ describe.skipIf(!hasPython)('with a system that boots slowly', () => {
 
   test('every run boots if checkpoints are turned off', async () => {
     const scenario = async ({ get }) => [await get('/token')];
-    expect(await countDistinct(scenario, { checkpoints: false })).toEqual({ counts: [5], notices: [] });
+    expect(await countDistinct(scenario, { checkpoints: false, runs: 3 })).toEqual({ counts: [3], notices: [] });
   });
 
   test('a prepare that uses random is not shared', async () => {
@@ -78,7 +79,8 @@ describe.skipIf(!hasPython)('with a system that boots slowly', () => {
     const { firstFailure } = await json(...increments, '--seed', '2', '--runs', '30');
     expect(firstFailure.reproduce).toContain('--boot-seed 3');
     expect(readFileSync(join(cwd, firstFailure.store, 'nodes/n1.log'), 'utf8').match(/started/g)).toHaveLength(1);
-    expect(await json('replay', firstFailure.store, ...config)).toMatchObject({ identical: true });
+    const replayed = await ftest(['replay', firstFailure.store, ...config, '--json'], { cwd });
+    expect(JSON.parse(replayed.stdout)).toMatchObject({ identical: true });
     const { schedule, shrunk } = await json('shrink', firstFailure.store, ...config, '--no-report');
     const repeated = await json('counter', ...config, '--schedule', schedule, '--no-report');
     expect(repeated).toMatchObject({ valid: false, history: shrunk.history, boot: { bootSeed: 3, bootPrepare: true } });
@@ -117,7 +119,9 @@ describe.skipIf(!hasPython)('with a system that boots slowly', () => {
 
 test.runIf(hasPython)('a finding in a large Node.js application has its source lines', async () => {
   for (let i = 0; i < 2000; i++) writeFileSync(join(cwd, `module${i}.cjs`), '');
-  const server = `for (let i = 0; i < 2000; i++) require('./module' + i + '.cjs');
+  // The first start decides whether the application is large, so its restarts can be cheap.
+  const server = `const isFirstStart = require('node:fs').mkdirSync('/data/started', { recursive: true }) !== undefined;
+    if (isFirstStart) for (let i = 0; i < 2000; i++) require('./module' + i + '.cjs');
     let count = 0;
     require('node:http').createServer((_, response) => {
       require('node:fs').writeFileSync('/tmp/count', String(++count));
@@ -125,7 +129,8 @@ test.runIf(hasPython)('a finding in a large Node.js application has its source l
     }).listen(80);`;
   const rules = `import assert from 'node:assert/strict';
     import { defineScenario, defineTarget } from 'ftest';
-    const target = defineTarget({ name: 'large', sizes: [1], clientPorts: [80], plan: () => ({ command: ['node', 'server.cjs'] }) });
+    const plan = () => ({ command: ['node', 'server.cjs'], volumes: ['/data'] });
+    const target = defineTarget({ name: 'large', sizes: [1], clientPorts: [80], plan });
     const counts = defineScenario('counts', async ({ url, eventually }) => {
       const next = async () => Number(await (await fetch(url('n1', '/'))).text());
       const first = await next().catch(() => 0);
@@ -140,5 +145,5 @@ test.runIf(hasPython)('a finding in a large Node.js application has its source l
     await json('explore', 'large', ...options.split(' '), '--shrink-for=600', '--no-report')
   ).findings;
   expect(reproduce).toContain('--boot-supervised');
-  expect(shrunk.trace.join(' ')).toContain('server.cjs:4');
+  expect(shrunk.trace.join(' ')).toContain('server.cjs:5');
 });

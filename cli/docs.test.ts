@@ -1,6 +1,6 @@
 /** Follows the manual as a reader would: creates its files, runs its commands, and compares their output. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
@@ -14,7 +14,7 @@ import { readTimedStep, writeTimedStep } from '../harness/schedule/step-syntax.t
 import { resolveTest } from '../harness/spec/resolved-test.ts';
 import { canSimulate } from '../targets/real/databases/testing/target.ts';
 import { realSystems } from '../targets/real/index.ts';
-import { ftest, temporaryFolder } from './testing/ftest.ts';
+import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
 import { specOfCommand } from './testing/spec-of.ts';
 
@@ -30,6 +30,13 @@ function newFolder() {
   mkdirSync(join(folder, 'node_modules'));
   for (const path of ['node_modules/express', 'node_modules/pg']) symlinkSync(join(root, path), join(folder, path));
   return folder;
+}
+
+/** Gives a folder a new path, so that its edited modules are loaded again instead of coming from Node's cache. */
+function moveFolder(folder) {
+  const moved = join(scratch, String(folders++));
+  renameSync(folder, moved);
+  return moved;
 }
 
 /** The arguments of each ftest command in shell text, without redirections and comments. */
@@ -54,15 +61,13 @@ const normalized = (text) =>
     .trim();
 
 async function follow(page) {
-  const cwd = newFolder();
+  let cwd = newFolder();
   if (page === appTutorial)
     writeFileSync(join(cwd, 'package.json'), '{ "dependencies": { "express": "*", "pg": "*" } }');
-  let run = ftestHere;
   let output: string | undefined;
   for (const block of codeBlocks(page)) {
     const where = `${page}:${block.line}`;
-    // Edited files need a new process, because loaded modules are cached.
-    if (block.language === 'diff') run = ftest;
+    if (block.language === 'diff') cwd = moveFolder(cwd);
     if (block.file !== undefined) {
       const path = join(cwd, block.file);
       mkdirSync(dirname(path), { recursive: true });
@@ -77,7 +82,7 @@ async function follow(page) {
         cpSync(join(cwd, from), join(cwd, to), { recursive: true });
         continue;
       }
-      const { code, stdout, stderr } = await run(commandsIn(line)[0], { cwd, oneCore: true });
+      const { code, stdout, stderr } = await ftestHere(commandsIn(line)[0], { cwd, oneCore: true });
       expect(code, `${where}: ${line}\n${stdout}${stderr}`).toBe(Number(/# exits with (\d+)/.exec(line)?.[1] ?? 0));
       output = stdout;
     }

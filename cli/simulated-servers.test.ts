@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { sampled } from '../dev/testing/cases.ts';
 import { hasSupervisor } from '../runtime/sim/linux/testing/machines.ts';
 import { ftest, temporaryFolder } from './testing/ftest.ts';
+import { ftestHere } from './testing/here.ts';
 
 const store = temporaryFolder();
 const canSimulate = (program) => hasSupervisor && spawnSync(program, ['--version']).status === 0;
@@ -62,7 +63,7 @@ test.runIf(canSimulate('etcd'))(
     writeFileSync(schedule, JSON.stringify({ 'ftest-schedule': 1, faults }));
     const load = '--workload set --rate 30 --time-limit 8.5 --op-timeout 0.2';
     const args = `etcd --runtime sim --nodes 3 ${load} --target-option snapshot-count=16 --seed 1 --no-report --json`;
-    const { stdout } = await ftest([...args.split(' '), '--schedule', schedule, '--store', store]);
+    const { stdout } = await ftestHere([...args.split(' '), '--schedule', schedule, '--store', store]);
     const { valid, checkers } = JSON.parse(stdout);
     expect(valid).toBe(true);
     expect(checkers.recovery.recoveredAfterMs).toBeGreaterThan(30_000);
@@ -73,7 +74,7 @@ test.runIf(canSimulate('nats-server'))('NATS is restarted after a full disk has 
   const schedule = join(store, 'full-disk.yaml');
   writeFileSync(schedule, JSON.stringify({ 'ftest-schedule': 1, faults: ['at 0.2 s enospc n1'] }));
   const args = 'nats --runtime sim --nodes 3 --time-limit 2 --rate 40 --seed 1 --no-report --json';
-  const { stdout } = await ftest([...args.split(' '), '--schedule', schedule, '--store', store]);
+  const { stdout } = await ftestHere([...args.split(' '), '--schedule', schedule, '--store', store]);
   expect(readFileSync(join(store, 'latest/nodes/n1.log'), 'utf8')).toContain('ftest restarts n1');
   expect(JSON.parse(stdout).valid).toBe(true);
 });

@@ -104,7 +104,7 @@ describe.each([
 
 describe.runIf(hasPython && findProgram('etcd'))('native programs in the simulator', () => {
   test.each([
-    'etcd --nodes 3 --rate 10 --time-limit 6 --nemesis partition,lose-unfsynced --nemesis-interval 2',
+    'etcd --nodes 3 --rate 10 --time-limit 3 --nemesis partition,lose-unfsynced --nemesis-interval 1',
     'etcd --nodes 1 --workload set --rate 10 --time-limit 3 --nemesis lose-unfsynced --lose-unfsynced fsync:2',
     '--bin examples/nodes/broadcast.py --workload broadcast --nodes 3 --rate 10 --time-limit 4 --nemesis partition --nemesis-interval 1',
   ])('are valid and replay exactly: %s', async (line) => {

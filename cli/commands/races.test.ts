@@ -11,17 +11,17 @@ import { ftestHere, rejection } from '../testing/here.ts';
 
 const pathOf = (name) => fileURLToPath(new URL(name, import.meta.url));
 const cwd = temporaryFolder();
+cpSync(pathOf('../testing/deposits'), cwd, { recursive: true });
+symlinkSync(pathOf('../../node_modules'), join(cwd, 'node_modules'));
 const run = (line) => ftestHere(line.split(' '), { cwd, oneCore: true });
 
 describe.skipIf(!canSimulate)('with PostgreSQL', () => {
   test('a race is found, accepted, kept as a test, and fixed', async () => {
-    cpSync(pathOf('../testing/deposits'), cwd, { recursive: true });
-    symlinkSync(pathOf('../../node_modules'), join(cwd, 'node_modules'));
     const found = await run('races bank --nodes 1 --seed 1 --accept');
     expect(found).toMatchObject({ code: 0, stdout: mentioning('POST /deposits', 'accounts.balance', '1 finding') });
     expect(found.stdout.match(/twice at once/g)).toHaveLength(1);
     cpSync(join(cwd, 'store/latest/findings'), join(cwd, 'findings'), { recursive: true });
-    const again = JSON.parse((await run('races bank --nodes 1 --seed 2 --stages 1 --json')).stdout);
+    const again = JSON.parse((await run('races bank --nodes 1 --seed 2 --stages 1 --no-report --json')).stdout);
     expect(again).toMatchObject({ valid: true, findings: [], accepted: [{ kind: 'state' }], stale: [] });
     expect(await run('replay findings')).toMatchObject({ code: 1, stdout: mentioning('.yaml: reproduced') });
     const server = join(cwd, 'server.mjs');
@@ -43,7 +43,7 @@ describe.skipIf(!canSimulate)('with PostgreSQL', () => {
     const files = ['ftest.races.yml', ...stored.map((name) => join('store/latest', name))];
     for (const text of [stdout, stderr, ...files.map((name) => readFileSync(join(folder, name), 'utf8'))])
       expect(text.match(/.{0,40}zzzzzz/g)).toBeNull();
-    expect(JSON.parse((await search('--seed 2 --json')).stdout)).toMatchObject({
+    expect(JSON.parse((await search('--seed 2 --no-report --json')).stdout)).toMatchObject({
       valid: true,
       findings: [],
       stale: [],
@@ -56,7 +56,7 @@ describe.runIf(canSimulate)('in Vitest', () => {
     'racesTest passes for an atomic request',
     {
       target: 'bank',
-      config: pathOf('../testing/deposits/ftest.config.ts'),
+      config: join(cwd, 'ftest.config.ts'),
       nodes: 1,
       seed: 1,
       stages: 1,

@@ -65,21 +65,14 @@ const target = `defineTarget({
   },
 })`;
 
-let projects = 0;
+const shared = join(scratch, 'project');
+mkdirSync(shared);
+writeFileSync(join(shared, 'server.mts'), server);
+const imports = "import { defineConfig, defineTarget, HttpClient } from 'ftest';";
+writeFileSync(join(shared, 'ftest.config.js'), `${imports}\nexport default defineConfig({ targets: [${target}] });`);
 
-function project() {
-  const cwd = join(scratch, String(projects++));
-  mkdirSync(cwd);
-  writeFileSync(join(cwd, 'server.mts'), server);
-  const imports = "import { defineConfig, defineTarget, HttpClient } from 'ftest';";
-  writeFileSync(join(cwd, 'ftest.config.js'), `${imports}\nexport default defineConfig({ targets: [${target}] });`);
-  return cwd;
-}
-
-const shared = project();
-
-async function json(line, cwd = shared, run = ftestHere) {
-  const { stdout, stderr } = await run([...line.split(' '), '--json'], { cwd, oneCore: true });
+async function json(line, run = ftestHere) {
+  const { stdout, stderr } = await run([...line.split(' '), '--json'], { cwd: shared, oneCore: true });
   expect(stdout, stderr).not.toBe('');
   return JSON.parse(stdout);
 }
@@ -92,7 +85,7 @@ test('a race is found, drawn, replayed in another process, and shrunk', async ()
   expect(found.checkers.determinism).toBeUndefined();
   expect(found.reproduce).toContain('--runtime sim');
   expect(JSON.parse(readFileSync(join(shared, found.store, 'messages.json'), 'utf8')).types).toContain('HTTP 200');
-  expect(await json(`replay ${found.store}`, shared, ftest)).toMatchObject({ identical: true });
+  expect(await json(`replay ${found.store}`, ftest)).toMatchObject({ identical: true });
 
   const { shrunk, schedule } = await json(`shrink ${found.store} --for 600 --no-report`);
   expect(shrunk.stats.invoke).toBeLessThan(found.stats.invoke);
@@ -100,10 +93,9 @@ test('a race is found, drawn, replayed in another process, and shrunk', async ()
 });
 
 test('replay says when the files have changed', async () => {
-  const cwd = project();
-  const { store } = await json(`${short} --no-report`, cwd);
-  appendFileSync(join(cwd, 'server.mts'), '// A comment.\n');
-  const { stdout } = await ftestHere(['replay', store], { cwd });
+  const { store } = await json(`${short} --no-report`);
+  appendFileSync(join(shared, 'server.mts'), '// A comment.\n');
+  const { stdout } = await ftestHere(['replay', store], { cwd: shared });
   expect(stdout).toEqual(mentioning('identical', 'files differ'));
 });
 

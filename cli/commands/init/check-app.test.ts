@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { mentioning } from '../../../dev/testing/error-with.ts';
 import { canSimulate, folderWith } from '../../../targets/real/databases/testing/target.ts';
-import { ftest } from '../../testing/ftest.ts';
+import { ftestHere } from '../../testing/here.ts';
 
 const serve = (status: number) =>
   `require('http').createServer((_, reply) => reply.writeHead(${status}).end()).listen(process.env.PORT);`;
 const manifest = { 'package.json': '{ "dependencies": { "pg": "*" } }' };
-const check = (cwd: string) => ftest(['init', '--check'], { cwd, oneCore: true });
+const check = (cwd: string) => ftestHere(['init', '--check'], { cwd, oneCore: true });
 
 describe.skipIf(!canSimulate)('init --check', () => {
   test('reports the obstacles of the schema, the application, and its worker at once, and passes after the edits', async () => {

@@ -2,6 +2,7 @@
 
 import fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
+import { sized } from '../../../dev/testing/cases.ts';
 import { connectMysql, exactValues, isAccepted } from '../../../harness/sql/mysql-client.ts';
 import { hasServer, installedMysql } from '../../../targets/real/databases/mysql/testing/target.ts';
 import { DataWatch } from './data-watch.ts';
@@ -118,7 +119,7 @@ describe.runIf(hasServer)(`large tables in ${installedMysql.kind}`, () => {
           });
       },
     );
-    await fc.assert(property, { seed: 1, numRuns: 50, unbiased: true, endOnFailure: true });
+    await fc.assert(property, { seed: 1, numRuns: sized(20, 50), unbiased: true, endOnFailure: true });
   });
 
   test('a write or a cascade from a small table does not cause a scan', async () => {

@@ -17,15 +17,15 @@ function projectFor(count) {
 
 /** Each row has a kind of testing/probes/sequences.py, its number of sequences, and the options of its machine. */
 const kinds = [
-  ['tcp calls', 'tcp', 30, () => ({})],
-  ['udp calls', 'udp', 10, () => ({})],
-  ['file calls in a volume', 'file', 6, () => ({ hasDiskFaults: false })],
-  ['file calls under the disk model', 'file', 6, () => ({})],
-  ['file calls in the project folder', 'file', 6, (count) => ({ project: projectFor(count) })],
+  ['tcp calls', 'tcp', 15, () => ({})],
+  ['udp calls', 'udp', 5, () => ({})],
+  ['file calls in a volume', 'file', 3, () => ({ hasDiskFaults: false })],
+  ['file calls under the disk model', 'file', 3, () => ({})],
+  ['file calls in the project folder', 'file', 3, (count) => ({ project: projectFor(count) })],
 ];
 
 test.runIf(hasPython).each(kinds)('random sequences of %s answer as on Linux', async (_, KIND, count, machineFor) => {
-  const SEEDS = isThorough ? 20 * count : count;
+  const SEEDS = isThorough ? 40 * count : count;
   const { linux, simulated, reported } = await runInBoth(
     'sequences.py',
     { KIND, FIRST_SEED: 1, SEEDS },

@@ -54,7 +54,8 @@ function expectOutage(ops, start, end) {
 function runWith(target, faults) {
   const schedule = `ftest-schedule: 1\ntest:\n  target: probes\nfaults:\n${faults.map((each) => `  - ${each}\n`).join('')}`;
   const folder = folderWith({ 'faults.yaml': schedule });
-  return run({ target, schedule: `${folder}/faults.yaml`, seed: 1, rate: 10, timeLimitMs: 3000, opTimeoutMs: 300 });
+  const load = { nodes: 1, concurrency: 4, rate: 10, timeLimitMs: 3000, opTimeoutMs: 300 };
+  return run({ target, schedule: `${folder}/faults.yaml`, seed: 1, ...load });
 }
 
 describe.skipIf(!canSimulate)('in the simulator', () => {

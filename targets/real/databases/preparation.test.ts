@@ -1,12 +1,12 @@
 /** Tests how a database gets its schema, its migrations, and its settings. */
 
-import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
-import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import { errorWith, mentioning } from '../../../dev/testing/error-with.ts';
+import { once } from '../../../dev/testing/once.ts';
 import { usingPostgres } from '../../../harness/sql/postgres-client.ts';
 import { cacheFolder } from '../../../harness/support/cache-folder.ts';
 import { extendTarget, replay, run } from '../../../index.ts';
@@ -15,9 +15,6 @@ import { applyFile } from './schema.ts';
 import { both, canSimulate, folderWith, hasServers, probed, targetWith, useService } from './testing/target.ts';
 
 useService();
-
-const cache = mkdtempSync(join(tmpdir(), 'ftest-cache-'));
-afterAll(() => rmSync(cache, { recursive: true }));
 
 const home = process.cwd();
 afterEach(() => {
@@ -28,58 +25,80 @@ afterEach(() => {
 const rowsOf = (db, query, options = {}) =>
   probed({ db: { kind: 'postgres', ...db } }, options, (probe) => probe('sql', query));
 
+function schemaFolder() {
+  const schema = folderWith({
+    '2_table.sql': '-- migrate:up\nCREATE TABLE steps (id int);\n-- migrate:down\nDROP TABLE steps;',
+    '2_table.down.sql': 'DROP TABLE steps;',
+    '10_rows/migration.sql': 'INSERT INTO steps SELECT id FROM notes',
+    'notes.txt': 'not SQL',
+  });
+  symlinkSync(fileURLToPath(new URL('testing/dump.sql', import.meta.url)), join(schema, '1_dump.sql'));
+  return schema;
+}
+
+const migrationNamed = (name) => ({
+  'migrations/run.sh': `count=$(redis-cli -u "$CACHE" INCRBY a 7)
+    psql "$DATABASE_URL" -c "CREATE TABLE migrated_table AS SELECT '${name}' AS name, $count AS count, clock_timestamp()"`,
+});
+
+async function readData(probe) {
+  const [[name, count, migratedAt]] = await probe('sql', 'TABLE migrated_table');
+  const notes = await probe('sql', 'SELECT body FROM steps JOIN notes USING (id) ORDER BY id');
+  return { name, count, migratedAt, notes, countInRedis: await probe('command', ['GET', 'a']) };
+}
+
+function readCache() {
+  const folder = cacheFolder('initial-data');
+  return Buffer.concat(readdirSync(folder).map((name) => gunzipSync(readFileSync(join(folder, name)))));
+}
+
+/** Starts a project three times, and returns the data of each start. Tests share them, because initdb takes seconds. */
+const startsIn = once(async (runtime) => {
+  vi.stubEnv('XDG_CACHE_HOME', folderWith({}));
+  const project = folderWith({});
+  process.chdir(project);
+  const db = {
+    kind: 'postgres',
+    schema: schemaFolder(),
+    migrate: ['sh', 'migrations/run.sh', 'private-argument'],
+    migrateEnvironment: (_, urls) => ({ CACHE: urls.cache }),
+    ...(runtime !== 'sim' && { inputs: ['migrations'] }),
+  };
+  const startWith = (files) => {
+    folderWith(files, project);
+    return probed({ ...both, db }, { runtime }, readData);
+  };
+  const first = await startWith(migrationNamed('first'));
+  const entries = readCache();
+  return {
+    first,
+    cached: { hasTable: entries.includes('migrated_table'), hasArgument: entries.includes('private-argument') },
+    unchanged: await startWith({ 'other.js': '', ...migrationNamed('first') }),
+    changed: await startWith(migrationNamed('second')),
+  };
+});
+
 describe.for(['sim', 'process'])('in the runtime %s', (runtime) => {
   describe.skipIf(runtime === 'sim' ? !canSimulate : !hasServers)('a database', () => {
-    beforeEach(() => void vi.stubEnv('XDG_CACHE_HOME', cache));
-
     test('gets the files of a folder in order, including a dump, without their down sections', async () => {
-      const schema = folderWith({
-        '2_table.sql': '-- migrate:up\nCREATE TABLE steps (id int);\n-- migrate:down\nDROP TABLE steps;',
-        '2_table.down.sql': 'DROP TABLE steps;',
-        '10_rows/migration.sql': 'INSERT INTO steps SELECT id FROM notes',
-        'notes.txt': 'not SQL',
-      });
-      symlinkSync(fileURLToPath(new URL('testing/dump.sql', import.meta.url)), join(schema, '1_dump.sql'));
-      expect(await rowsOf({ schema }, 'SELECT body FROM steps JOIN notes USING (id) ORDER BY id', { runtime })).toEqual(
-        [["it's; \\."], ['two\nlines\té'], [null]],
-      );
+      const { first } = await startsIn(runtime);
+      expect(first.notes).toEqual([["it's; \\."], ['two\nlines\té'], [null]]);
     });
 
     test('is migrated with a temporary Redis', async () => {
-      const script = `psql "$DATABASE_URL" -c "CREATE TABLE t AS SELECT $(redis-cli -u "$CACHE" INCRBY a 7)::text"`;
-      process.chdir(folderWith({}));
-      const db = {
-        kind: 'postgres',
-        migrate: ['sh', '-c', script],
-        migrateEnvironment: (_, urls) => ({ CACHE: urls.cache }),
-      };
-      const read = async (probe) => [await probe('sql', 'TABLE t'), await probe('command', ['GET', 'a'])];
-      expect(await probed({ ...both, db }, { runtime }, read)).toEqual([[['7']], null]);
+      const { first } = await startsIn(runtime);
+      expect(first).toMatchObject({ count: 7, countInRedis: null });
     });
 
     test("is cached without its migration's command, which may have a secret", async () => {
-      vi.stubEnv('XDG_CACHE_HOME', folderWith({}));
-      process.chdir(folderWith({}));
-      const script = 'psql "$DATABASE_URL" -c "CREATE TABLE migrated_table ()"';
-      await rowsOf({ migrate: ['sh', '-c', script, 'private-argument'] }, 'TABLE migrated_table', { runtime });
-      const folder = cacheFolder('initial-data');
-      const entries = Buffer.concat(readdirSync(folder).map((name) => gunzipSync(readFileSync(join(folder, name)))));
-      expect(entries.includes('migrated_table')).toBe(true);
-      expect(entries.includes('private-argument')).toBe(false);
+      const { cached } = await startsIn(runtime);
+      expect(cached).toEqual({ hasTable: true, hasArgument: false });
     });
 
     test('is migrated again only if an input has changed', async () => {
-      const script = (name) => `psql "$DATABASE_URL" -c "CREATE TABLE t AS SELECT '${name}', clock_timestamp()"`;
-      const folder = folderWith({ 'migrations/run.sh': script('first') });
-      process.chdir(folder);
-      const db = { migrate: ['sh', 'migrations/run.sh'], ...(runtime !== 'sim' && { inputs: ['migrations'] }) };
-      const rowAfter = async (files) => {
-        folderWith(files, folder);
-        return (await rowsOf(db, 'TABLE t', { runtime }))[0];
-      };
-      const first = await rowAfter({});
-      expect(await rowAfter({ 'other.js': '', 'migrations/run.sh': script('first') })).toEqual(first);
-      expect([first[0], (await rowAfter({ 'migrations/run.sh': script('second') }))[0]]).toEqual(['first', 'second']);
+      const { first, unchanged, changed } = await startsIn(runtime);
+      expect(unchanged).toEqual(first);
+      expect([first.name, changed.name]).toEqual(['first', 'second']);
     });
   });
 });
@@ -131,18 +150,14 @@ describe.skipIf(!canSimulate)('preparation', () => {
     expect(errors).toEqual(cases.map(([, ...values]) => errorWith('invalid-value', ...values)));
   });
 
-  test('quotes the output of a migration that fails', async () => {
-    const db = { migrate: ['sh', '-c', 'echo broken-$PGUSER; exit 3'], inputs: [folderWith({})] };
-    await expect(rowsOf(db, '')).rejects.toMatchObject({ message: mentioning('code 3', 'broken-postgres') });
-  });
-
   test.for(['sim', 'process'])(
-    'in %s, quotes an error that progress follows, and keeps the output',
+    'in %s, quotes the error and the last lines of a migration that fails, and keeps its output',
     async (runtime) => {
-      vi.stubEnv('XDG_CACHE_HOME', cache);
-      const db = { migrate: ['sh', '-c', 'echo no-$PGUSER >&2; sleep 0.1; seq 40; exit 1'], inputs: [folderWith({})] };
+      vi.stubEnv('XDG_CACHE_HOME', folderWith({}));
+      const script = 'echo no-$PGUSER >&2; sleep 0.1; seq 40; echo broken-$PGUSER; exit 3';
+      const db = { migrate: ['sh', '-c', script], inputs: [folderWith({})] };
       const { message } = await rowsOf(db, '', { runtime }).catch((error) => error);
-      expect(message).toContain('no-postgres');
+      expect(message).toEqual(mentioning('code 3', 'no-postgres', 'broken-postgres'));
       expect(readFileSync(/\S+\.log/.exec(message)[0], 'utf8')).toContain('no-postgres\n1\n2\n');
     },
   );

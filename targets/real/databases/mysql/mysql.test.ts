@@ -117,7 +117,7 @@ describe.skipIf(!canSimulate)('MySQL', () => {
     });
     const target = bank({ database: 'shop', schema: `${folder}/a.sql`, migrate: ['node', `${folder}/migrate.cjs`] });
     const scenario = async ({ sql }) => expect(await sql('db', 'SELECT a FROM t')).toEqual([{ a: 7 }]);
-    for (const runtime of ['sim', 'process']) expectValid(await runScenario(scenario, { target, runtime }));
+    for (const runtime of sampled(['sim', 'process'], 1)) expectValid(await runScenario(scenario, { target, runtime }));
   });
 
   test.each(['kill', 'lose-unfsynced'])('commits survive a %s', async (fault) => {
