@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { checkConcurrent, checkRetried } from './compare.ts';
+import { checkConcurrent, checkRepeated, checkRetried } from './compare.ts';
 import { differencesOf } from './differences.ts';
 import { exactRules } from './generated-values.ts';
 import { placesOf } from './outcome.ts';
@@ -208,4 +208,13 @@ describe('the kinds of anomaly', () => {
       }),
     );
   });
+});
+
+test.each([
+  [['calls', 'calls', 'errors'], ['calls']],
+  [['calls', 'errors'], undefined],
+  [[], undefined],
+])('after a lost response, only further rows of the call count: %j', (tables, expected) => {
+  const [actual, serial] = [tables, ['calls']].map((each) => runOf(each.map((table) => insert(table, {}))));
+  expect(checkRepeated(actual, serial, rules, ['calls'])?.differences.map(({ table }) => table)).toEqual(expected);
 });

@@ -37,6 +37,10 @@ describe('a value that is the same in serial runs is compared exactly', () => {
     expect(differ(rowsOf(actual), rowsOf(serial), learnedFrom(rowsOf(serial), rowsOf(serial)))).toBe(true);
   });
 
+  test('even if neither value appeared in those runs', () => {
+    expect(differ(rowsOf(uuid(2)), rowsOf(uuid(3)), learnedFrom(rowsOf(uuid(1)), rowsOf(uuid(1))))).toBe(true);
+  });
+
   test('even beside generated values in its column', () => {
     const rules = learnedFrom(rowsOf(uuid(1), uuid(7), 'k3J9xQ2mZp'), rowsOf(uuid(1), uuid(8), 'b7Tq0LmW4x'));
     expect(differ(rowsOf(uuid(9), 'Zz81hHq2Lk'), rowsOf(uuid(7), 'k3J9xQ2mZp'), rules)).toBe(false);

@@ -149,3 +149,11 @@ test('a finding whose faults are still random gets no experiments, and says so',
   expect(await withClusterCause(outcome, [], registry, { notify })).toBe(outcome);
   expect(notices).toEqual([expect.stringContaining('no experiments')]);
 });
+
+test('a finding without any fault is not said to have random ones', async () => {
+  const notices = [];
+  const perform = async (spec) => ({ ...runOf(spec), results: passed });
+  const outcome = { ...runOf(base), results: failed };
+  await withClusterCause(outcome, [], registry, { perform, notify: (message) => notices.push(message) });
+  expect(notices.join()).not.toContain('no experiments');
+});

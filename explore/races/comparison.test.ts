@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { expectGap, expectNoGap } from '../../harness/races/testing/expect-gap.ts';
 import { Comparison } from './comparison.ts';
 import { post, racyDeposit, reply, safeDeposit, staleReply } from './testing/scripted-application.ts';
+import { runContext } from './testing/scripted-cluster.ts';
 import { firstPairOf, outcomeOf, search } from './testing/scripted-search.ts';
 import { add, count, insert, read, write } from './testing/scripted-statements.ts';
 
@@ -360,4 +361,13 @@ describe('a later failure', () => {
     const deposit = depositExcept(({ experiment }) => experiment?.probes, handle);
     expect(await laterFailureWith(deposit, (_, script) => script === 'race')).toBeUndefined();
   });
+});
+
+test('sequences are not moved if a request then writes other rows, because that could hide its race', async () => {
+  const deposit = post('/deposits', function* (context) {
+    yield* insert('receipts');
+    if (context.experiment?.sequenceMove !== 'far') yield* racyDeposit.handle(context);
+  });
+  const observation = () => ({ context: { ...runContext, issued: [[730_010_000, 730_010_100]] } });
+  expect(outcomeOf(await search({ requests: [deposit], observation }))).toBe(lostUpdate);
 });

@@ -244,6 +244,15 @@ describe('after a lost response', () => {
     });
     expect(outcomeOf(await search({ requests: [booking] }), 'lost-response')).toBe(outcome);
   });
+
+  test('a repeated call counts even if its site is masked, and so matches no row', async () => {
+    function* book() {
+      const { database, isResponseLost } = yield statement('call', 'partner', { protocol: 'http', site: 'POST /***' });
+      database.insert('partner', { method: 'POST', path: '/bookings', body: {} });
+      if (isResponseLost) yield* book();
+    }
+    expect(outcomeOf(await search({ requests: [post('/trips', book)] }), 'lost-response')).toBe('state in partner');
+  });
 });
 
 describe('a run with the data of a serial run', () => {

@@ -128,6 +128,12 @@ describe('a repetition', () => {
     expect(causeOfRepetition(suspectOf([mail]), form)).toBeUndefined();
   });
 
+  test('names the late delivery and the request before it', () => {
+    const late = [delivery(1), insert(1, 'mails'), delivery(0), mail];
+    const { steps: shown } = causeOfRepetition(suspectOf(late), 'late-webhook');
+    expect(JSON.stringify(shown)).toMatch(/the request.*delivery 2/);
+  });
+
   test('names no update of a column that does not differ', () => {
     const suspect = suspectOf([delivery(1), sql(1, "UPDATE accounts SET name = 'a'")], balance);
     expect(causeOfRepetition(suspect, 'webhook').summary).toBe('The second delivery (a) takes effect.');

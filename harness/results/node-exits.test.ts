@@ -1,0 +1,62 @@
+import { expect, test } from 'vitest';
+import { historyOf } from '../../checkers/testing/history-of.ts';
+import { mentioning } from '../../dev/testing/error-with.ts';
+import { checkExits } from './node-exits.ts';
+
+const roles = [
+  { role: 'app', nodes: ['n1', 'n2'] },
+  { role: 'cache', nodes: ['cache1'] },
+  { role: 'db', nodes: ['db1'] },
+];
+const databases = { db: { kind: 'postgres' }, cache: { kind: 'redis' } };
+
+/** The node is down from 0.1 s to 0.4 s. */
+const outageOf = (node) =>
+  historyOf(`
+    0 invoke read
+    nemesis info kill {"nodes":["${node}"]}
+    nemesis info kill {"nodes":["${node}"]}
+    nemesis info start {"nodes":["${node}"]}
+    nemesis info start {"nodes":["${node}"]}`);
+
+const exitOf = (node, ms) => ({ node, code: 3, time: ms * 1e6, log: ['connection lost'] });
+
+const check = (exits, mayExitWithout, down = 'db1') =>
+  checkExits(exits, { system: { kind: 'server', databases, mayExitWithout }, roles }, outageOf(down));
+
+test('a run without exits is valid', () => {
+  expect(check([], ['db'])).toEqual({ valid: true });
+});
+
+test.each([
+  [99, false],
+  [100, true],
+  [5400, true],
+  [5401, false],
+])('an exit at %i ms is excused by the outage of a declared dependency: %s', (ms, valid) => {
+  expect(check([exitOf('n1', ms)], ['cache', 'db']).valid).toBe(valid);
+});
+
+test.each([
+  ['the outage of an undeclared role', 'n1', ['cache'], 'db1'],
+  ['the outage of its own role', 'n1', ['app'], 'n2'],
+  ['a dependency, if the node is a database', 'cache1', ['db'], 'db1'],
+])('an exit is not excused by %s', (_, node, mayExitWithout, down) => {
+  expect(check([exitOf(node, 200)], mayExitWithout, down).valid).toBe(false);
+});
+
+test('excused exits are counted, and the others are listed', () => {
+  const [excused, ...exits] = [exitOf('n1', 200), exitOf('n2', 9000), exitOf('n1', 9500)];
+  expect(check([excused, ...exits], ['db'])).toEqual({
+    valid: false,
+    reason: mentioning('n2', 'code 3', '9.0 s', 'first of 2', 'connection lost'),
+    exits,
+    acceptedExits: 1,
+  });
+});
+
+test('mayExitWithout is advised only for an application whose database had a fault', () => {
+  expect(check([exitOf('n1', 200)]).advice).toContain("mayExitWithout: ['db']");
+  expect(check([exitOf('n1', 200)], [], 'n2').advice).toBeUndefined();
+  expect(check([exitOf('cache1', 200)]).advice).toBeUndefined();
+});
