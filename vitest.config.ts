@@ -3,6 +3,7 @@ import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { currentSample } from './dev/testing/samples.js';
 import { filesOf, recordedSearches, slowestFiles } from './dev/testing/test-projects.ts';
+import { thriftyFlags } from './dev/testing/v8-flags.ts';
 
 /**
  * Test files share a process, and Node loads their modules natively, because Vite turns every import access into a
@@ -14,15 +15,12 @@ const sharing = (...flags: readonly string[]) => ({
   experimental: { viteModuleRunner: false, nodeLoader: false },
 });
 
-/** No core is idle and most code runs briefly, so background GC and compilation would cost 40% of the time. */
-const thrifty = ['--single-threaded-gc', '--max-inlined-bytecode-size-cumulative=200'];
-
 /**
  * Simulations create mostly short-lived garbage and benefit from a large young generation. Tests that spawn processes
  * need a small one, because every page that is written after a fork causes a page fault.
  */
-const roomy = sharing('--max-semi-space-size=64', ...thrifty);
-const lean = sharing('--max-semi-space-size=4', ...thrifty);
+const roomy = sharing('--max-semi-space-size=64', ...thriftyFlags);
+const lean = sharing('--max-semi-space-size=4', ...thriftyFlags);
 
 // This variable makes Node load all certificates at start-up, which triples its cost. Tests use only local connections.
 delete process.env.NODE_EXTRA_CA_CERTS;
@@ -65,10 +63,9 @@ export default defineConfig({
       { ...filesOf('isolated'), ...computing },
       // `npm run test:systems`
       { ...filesOf('long'), ...roomy, ...computing },
-      { ...filesOf('containers'), ...waiting(2) },
+      { name: 'live-searches', include: recordedSearches, ...lean, ...computing },
       { ...filesOf('real-time'), ...lean, ...waiting(2) },
       { ...filesOf('systems'), ...lean, ...waiting(3) },
-      { name: 'live-searches', include: recordedSearches, ...lean, ...simulating },
       { ...filesOf('native'), ...lean, ...simulating },
       { ...filesOf('client-programs'), ...lean, sequence: { groupOrder: 5 } },
     ].map((test) => ({ extends: true, test })),

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll } from 'vitest';
+import { thriftyFlags } from '../../dev/testing/v8-flags.ts';
 
 export const program = new URL('../../dist/cli/main.js', import.meta.url);
 
@@ -42,12 +43,10 @@ export const environmentOf = ({ environment }: Conditions): NodeJS.ProcessEnv =>
   ...environment,
 });
 
-/** As in the processes of the tests themselves, no core is idle for background GC and compilation. */
-const thrifty = ['--single-threaded-gc', '--max-inlined-bytecode-size-cumulative=200'];
 const onOneCore = `--require=${fileURLToPath(new URL('one-core.cjs', import.meta.url))}`;
 
 export function ftest(args: readonly string[], conditions: Conditions = {}): Promise<Ended> {
-  const flags = conditions.oneCore ? [...thrifty, onOneCore] : thrifty;
+  const flags = conditions.oneCore ? [...thriftyFlags, onOneCore] : thriftyFlags;
   const child = spawn(process.execPath, [...flags, fileURLToPath(program), ...args], {
     cwd: conditions.cwd,
     env: environmentOf(conditions),

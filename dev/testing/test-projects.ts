@@ -9,9 +9,6 @@ const projects = {
   /** Tests that mock modules or must configure the environment before any import. */
   isolated: ['reports/terminal/live.test.tsx'],
 
-  /** The same, with Docker. */
-  containers: ['runtime/real/docker/runtime.test.ts'],
-
   /** Tests of client programs, which must start within an op timeout in real time. They run alone. */
   'client-programs': ['examples/examples.test.ts'],
 
@@ -41,7 +38,7 @@ const projects = {
     'cli/{client-command,cluster,config,containers,custom-parts,disk-full,docker-docs,explore-real}.test.ts',
     'cli/{interrupt,live,namespace,program-assertions,program-run,scenario-verdicts,service-verdicts}.test.ts',
     'cli/{simulated-program,stack,warm-up}.test.ts',
-    'cli/commands/{check/follow-history,clean,playground}.test.ts',
+    'cli/commands/{check/follow-history,clean,init/init,playground}.test.ts',
     'engine/runs/replica-checks.test.ts',
     'harness/scenarios/workload.test.ts',
     'reports/html/browser.test.ts',
@@ -60,7 +57,7 @@ const projects = {
     'cli/{held-requests,inspect,io-sites,known-limitations,other-platforms,status-trigger}.test.ts',
     'cli/{terminal/github,two-installations,version}.test.ts',
     'cli/commands/{doctor,explore,merge,replay-findings,scorecard}.test.ts',
-    'cli/commands/init/{init,init-devcontainer,init-languages,init-stack}.test.ts',
+    'cli/commands/init/{init-devcontainer,init-languages,init-stack}.test.ts',
     'dev/types.test.ts',
     'engine/explore/{program-trace,real-runs,real-settings}.test.ts',
     'engine/simulator/runtime.test.ts',
@@ -69,7 +66,7 @@ const projects = {
     'explore/search/program-runs.test.ts',
     'history/hostile.test.ts',
     'history-check/large-histories.test.ts',
-    'reports/html/history-report.test.ts',
+    'reports/html/{history-report,html}.test.ts',
     'runtime/sim/timed/{quiescence,triggers}.test.ts',
     'targets/reference/!(raft)/{schedule,simulated}.test.ts',
     'targets/{reference/limits,shared/disk-fault-handling}.test.ts',
@@ -96,8 +93,9 @@ export const slowestFiles = [
   'engine/races/harvest.test.ts',
   'engine/races/harvest-workers.test.ts',
   'engine/races/inside-statements.test.ts',
+  'engine/races/jobs.recorded.test.ts',
+  'engine/races/queues.recorded.test.ts',
   'engine/races/search-pool.test.ts',
-  'engine/runs/replica-checks.test.ts',
   'examples/nodes.test.ts',
   'runtime/real/loopback/run.test.ts',
   'targets/real/etcd/members.test.ts',

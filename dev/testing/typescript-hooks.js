@@ -33,3 +33,9 @@ export async function load(url, context, nextLoad) {
   }
   return { format: 'module', source: readFileSync(kept), shortCircuit: true };
 }
+
+/** Node's own resolution reads the file system several times for each import, and the sources have thousands. */
+export function resolve(specifier, context, nextResolve) {
+  if (!/^\.\.?\/.*\.tsx?$/.test(specifier)) return nextResolve(specifier, context);
+  return { url: new URL(specifier, context.parentURL).href, format: 'module', shortCircuit: true };
+}
