@@ -1,0 +1,41 @@
+/** The code that decides verdicts and confirms causes. The checkers of histories are compared with independent methods instead. */
+
+export interface Area {
+  readonly sources: readonly string[];
+  /** Filters for the quick test files that run those sources, rather than their build. */
+  readonly tests: readonly string[];
+}
+
+const sourcesIn = (folder: string, ...names: readonly string[]): string[] =>
+  names.map((name) => `${folder}/${name}.ts`);
+
+const raceVerdicts: Area = {
+  sources: [
+    ...sourcesIn('checkers/serial', 'compare', 'learning', 'renaming'),
+    ...sourcesIn('engine/races', 'recheck'),
+    ...sourcesIn('explore/races', 'comparison', 'pair-check', 'serial-check', 'serial-runs'),
+    ...sourcesIn('explore/races/jobs', 'bookkeeping', 'job-checks', 'outside-calls'),
+    ...sourcesIn('harness/races', 'verdict'),
+  ],
+  tests: ['checkers/serial/', 'engine/races/', 'explore/races/', 'harness/races/'],
+};
+
+const runVerdicts: Area = {
+  sources: [
+    ...sourcesIn('harness/results', 'node-exits', 'run-checkers', 'skipped-checks'),
+    ...sourcesIn('harness/scenarios', 'scenario-errors', 'scenario-result'),
+  ],
+  tests: ['engine/commands', 'harness/results/', 'harness/run/', 'harness/scenarios/', 'workloads/nothing-tested'],
+};
+
+const causes: Area = {
+  sources: [
+    ...sourcesIn('engine/explore', 'cluster-cause'),
+    ...sourcesIn('explore/causes', 'cause-search', 'crash-window-search', 'unsynced-writes-search'),
+    ...sourcesIn('explore/races', 'race-cause', 'jobs/repetition-cause'),
+    ...sourcesIn('harness/causes', 'conflict', 'conflict-cause', 'crash-window', 'fault-cause'),
+  ],
+  tests: ['cause', 'experiments', '.recorded.'],
+};
+
+export const areas: readonly Area[] = [raceVerdicts, runVerdicts, causes];
