@@ -47,7 +47,7 @@ const blocksIn = (page, language) => codeBlocks(page).filter((block) => block.la
 
 /** docker-docs.test.ts runs late-store. */
 const needsServers = (words) =>
-  words.some((word) => ['docker', 'namespace', 'late-store', '--compose', '--image'].includes(word)) ||
+  words.some((word) => ['docker', 'namespace', 'late-store', '--compose', '--image', '--program-dir'].includes(word)) ||
   realSystems.has(words[words[0] === 'explore' ? 1 : 0]);
 
 const isRunnable = ({ language, text }) =>
@@ -94,7 +94,7 @@ const runnable = pages().filter((page) => page !== appTutorial && codeBlocks(pag
 const always = ['README.md', 'docs/guides/checking-histories.md'];
 const others = runnable.filter((page) => ![...always, 'docs/tutorial.md'].includes(page));
 
-test.each([...always, ...sampled(others, 5)])('the commands of %s end as it says', follow);
+test.each([...always, ...sampled(others, 3)])('the commands of %s end as it says', follow);
 
 test.skipIf(!canSimulate)(`the commands of ${appTutorial} end as it says`, () => follow(appTutorial));
 

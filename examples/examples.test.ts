@@ -10,7 +10,7 @@ import { expect, test } from 'vitest';
 import { expectExit, foundViolation, withEnoughTime } from '../cli/testing/enough-time.ts';
 import { temporaryFolder } from '../cli/testing/ftest.ts';
 import { ftestHere } from '../cli/testing/here.ts';
-import { isThorough, sampled } from '../dev/testing/cases.ts';
+import { isThorough } from '../dev/testing/cases.ts';
 import { casesIf } from '../dev/testing/outside.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -65,15 +65,10 @@ test.each([
   expect(await violationIn(file)).toEqual(violated);
 });
 
-test.each(
-  sampled(
-    [
-      ['examples/5-http-store', ['linearizable'], 4801],
-      ['examples/6-grpc-retries', ['counter'], 4811],
-    ],
-    1,
-  ),
-)('%s, with its server running, violates %s', async (folder, violated, port) => {
+test.each([
+  ['examples/5-http-store', ['linearizable'], 4801],
+  ['examples/6-grpc-retries', ['counter'], 4811],
+])('%s, with its server running, violates %s', async (folder, violated, port) => {
   const server = spawn(process.execPath, lineIn(`${folder}/server.js`, 'node'), { cwd: root, stdio: 'ignore' });
   try {
     while (!(await takesConnections(port))) {

@@ -33,7 +33,7 @@ try {
   mkdirSync(shared);
   prepareHostResults(shared);
   buildRoot(root);
-  copyCheckout(join(root, 'home/tester/ftest'));
+  await copyCheckout(join(root, 'home/tester/ftest'));
   installDependencies(join(root, 'home/tester/ftest'));
   buildDisk(root, disk);
   for (const { kernel, processor, checks } of machines) {

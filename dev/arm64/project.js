@@ -6,16 +6,12 @@ import { run } from '../testing/run-program.js';
 
 const checkout = join(import.meta.dirname, '../..');
 
-export function copyCheckout(folder) {
+export async function copyCheckout(folder) {
   const names = run('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], { cwd: checkout });
   for (const name of [...names.split('\0').filter(Boolean), 'dist'])
     cpSync(join(checkout, name), join(folder, name), { recursive: true, verbatimSymlinks: true });
-  const dist = join(folder, 'dist');
-  const [failed] = crossCompileSupervisor(dist);
+  const [failed] = await crossCompileSupervisor(checkout, join(folder, 'dist'));
   if (failed !== undefined) throw new Error(`${failed} could not compile the supervisor`);
-  // The tests load the source instead of the build, and the machine has no compiler.
-  const executable = 'runtime/sim/linux/supervisor-linux-arm64';
-  cpSync(join(dist, executable), join(folder, executable));
 }
 
 export function installDependencies(folder) {

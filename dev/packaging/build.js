@@ -292,8 +292,9 @@ async function buildPageScripts() {
   }
 }
 
+/** Builds everything except the supervisor's executable. */
 async function buildPackage() {
-  await Promise.all([compileSupervisor(root, dist), declareTypes(root), buildPrograms().then(buildPageScripts)]);
+  await Promise.all([declareTypes(root), buildPrograms().then(buildPageScripts)]);
   cpSync(join(dist, 'assert.d.ts'), join(dist, 'assert.d.cts'));
   cpSync(join(root, 'cli/templates'), join(dist, 'cli/templates'), { recursive: true });
   for (const name of ['main.js', 'main.cjs']) chmodSync(join(dist, 'cli', name), 0o755);
@@ -308,7 +309,8 @@ if (!isFresh) {
   if (process.argv.includes('--programs')) {
     await buildPrograms();
   } else {
-    await buildPackage();
-    markFresh();
+    const [isCompiled] = await Promise.all([compileSupervisor(root, dist), buildPackage()]);
+    if (isCompiled) markFresh();
+    else process.stderr.write('The supervisor could not be compiled, so ftest tries again when it first needs it.\n');
   }
 }

@@ -20,11 +20,13 @@ const isNative = (processor) => process.platform === 'linux' && process.arch ===
 
 const compilerFor = (processor) => (isNative(processor) ? process.env.CC || 'cc' : crossCompilers[processor]);
 
+/** Is empty if the compiler is not installed. */
+const versionOf = (compiler) => spawnSync(`${compiler} --version`, { shell: true, encoding: 'utf8' }).stdout;
+
 /** Returns a text that changes if the compiler for a processor is installed, replaced, or updated. */
 export function describeCompiler(processor = process.arch) {
   const compiler = compilerFor(processor);
-  const { stdout: version } = spawnSync(`${compiler} --version`, { shell: true, encoding: 'utf8' });
-  return JSON.stringify([process.platform, processor, compiler, version, flags]);
+  return JSON.stringify([process.platform, processor, compiler, versionOf(compiler), flags]);
 }
 
 export const supervisorSources = (root) =>
@@ -54,10 +56,11 @@ export function packSupervisorSource(root, dist) {
   cpSync(join(root, folder), join(dist, folder), { recursive: true });
 }
 
-/** On Linux, adds the executable for this machine to a build. */
+/** On Linux, adds the executable for this machine to a build. Resolves with false if an installed compiler has failed. */
 export async function compileSupervisor(root, dist) {
   const processor = Object.keys(crossCompilers).find(isNative);
-  if (processor !== undefined) await addExecutable(root, dist, processor);
+  if (processor === undefined || !versionOf(compilerFor(processor))) return true;
+  return addExecutable(root, dist, processor);
 }
 
 /** Adds the executables for other machines to a build. Resolves with the cross compilers that are missing or have failed. */

@@ -16,7 +16,9 @@ export function summarize(files, expectedSkips) {
   const entries = expectedSkips.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
   const patterns = entries.map(patternOf);
   const tests = files.flatMap(({ name, assertionResults }) =>
-    assertionResults.map((test) => ({ ...test, id: `${relative(root, name)}: ${test.fullName}` })),
+    assertionResults
+      .filter(({ meta }) => !meta?.ranInOtherProject)
+      .map((test) => ({ ...test, id: `${relative(root, name)}: ${test.fullName}` })),
   );
   const [passed, failed] = ['passed', 'failed'].map((wanted) => tests.filter(({ status }) => status === wanted));
   const skipped = tests.filter(({ status }) => status !== 'passed' && status !== 'failed');

@@ -34,6 +34,11 @@ test('a failure, any other skip, and an outdated entry are problems', () => {
   ]);
 });
 
+test('a test that another project has run is not counted as skipped', () => {
+  const assertionResults = [{ fullName: 'one', status: 'skipped', meta: { ranInOtherProject: true } }];
+  expect(summarize([{ name, assertionResults }], '')).toEqual({ problems: [], passed: 0, failed: 0, skipped: 0 });
+});
+
 test('the slowest files come first', () => {
   const files = [9, 120, 30].map((seconds) => ({
     name: name.replace('a.test', `${seconds}.test`),

@@ -30,6 +30,10 @@ function check(program, args, environment) {
 
 const vitest = (args, environment) => check('npx', ['vitest', 'run', ...args], environment);
 
+/** Returns the test files whose text matches an extended regular expression. */
+const testFilesWith = (pattern) =>
+  spawn('git', ['grep', '-lE', pattern, '--', '*.test.ts'], { isCaptured: true }).stdout.trim().split('\n');
+
 /** Runs tests of `races` with live trials instead of recorded ones. */
 const liveSearches = (files, environment) =>
   vitest(['--project=live-searches', ...files], { ...environment, FTEST_SAMPLE: 'all' });
@@ -111,11 +115,11 @@ const serversNotInCi = ['cassandra', 'consul', 'hdfs', 'kafka', 'mongodb', 'mysq
 const parts = {
   cases: {
     summary: 'each property test with new cases, every sampled case, and the repetitions that CI skips',
-    full: { environment: { FTEST_NUM_RUNS: '10000' } },
+    full: { environment: { FTEST_NUM_RUNS: '10000' }, files: 'fast-check|testing/cases' },
     // Several properties must reach rare outcomes, which so few cases do only with some seeds.
-    smallest: { environment: { FTEST_NUM_RUNS: '120', FTEST_SEED: '1' }, options: ['--project=unit'] },
-    run: ({ environment, options = [] }) =>
-      check('npm', ['run', '--silent', 'fuzz', '--', ...options], { ...environment, FTEST_SAMPLE: 'all' }),
+    smallest: { environment: { FTEST_NUM_RUNS: '120', FTEST_SEED: '1' }, files: 'isThorough|sized\\(|sampled\\(' },
+    run: ({ environment, files }) =>
+      vitest(['--testTimeout=36000000', ...testFilesWith(files)], { ...environment, FTEST_SAMPLE: 'all' }),
   },
   trials: {
     summary: 'the searches for races that CI replays from recordings, with live trials',

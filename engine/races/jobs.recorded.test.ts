@@ -111,6 +111,7 @@ describe('jobs', () => {
     const rule = '-- always: an order has one invoice\nSELECT order_id FROM invoices GROUP BY 1 HAVING count(*) > 1;';
     const { findings } = await search('expired-lease', 'no', {
       audit: join(folderWith({ 'audit.sql': rule }), 'audit.sql'),
+      ...untilFindings(1),
     });
     expect(findings).toMatchObject([{ form: 'pause', symptom: 'broken-rule' }]);
   });

@@ -12,6 +12,7 @@ useRecordedTrials({
   fixtures: [beside('testing/shop')],
   alwaysLive: [
     "races a request with a later user's, whose token it obtains again",
+    'needs two copies to defeat a lock in memory',
     'holds a request while its own job runs',
     'lists a server error without failing',
     'lets the target say which replies are refusals',

@@ -2,7 +2,7 @@
  * Gives the searches in a file `*.recorded.test.ts` the trials of an earlier, real search, so that its tests check the search's
  * decisions without a simulator or a database. `npm run record-trials` records them again.
  *
- * The Vitest project `live-searches` runs the same files. There, some of the tests have real trials.
+ * The Vitest project `live-searches` runs some tests of the same files with real trials.
  */
 import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -17,6 +17,12 @@ import { canSimulate } from '../../../targets/real/databases/testing/target.ts';
 import type { PreparedRaces } from '../raced-tests.ts';
 import { SearchPool } from '../search-pool.ts';
 import { asRecorded, digestOf, keyOf, type RecordedTrials, readTrials, writeTrials } from './trial-file.ts';
+
+declare module 'vitest' {
+  interface TaskMeta {
+    ranInOtherProject?: boolean;
+  }
+}
 
 interface Settings {
   /** The files and folders of the application. A change in them makes the trials stale. */
@@ -59,6 +65,9 @@ export function useRecordedTrials({ fixtures, alwaysLive = [] }: Settings): void
     if (unknownTitle !== undefined) throw new Error(`alwaysLive names a test that does not exist: ${unknownTitle}`);
     const mode = chooseMode(task, alwaysLive);
     current = { context, mode, inputs: [application], searches: 0 };
+    // CI's summary counts such a test only once.
+    task.meta.ranInOtherProject = mode === 'replay' && task.file.projectName === 'live-searches';
+    skip(task.meta.ranInOtherProject, 'npm test runs it with recorded trials');
     skip(mode === 'replay' && isThorough, 'the larger searches of FTEST_NUM_RUNS run in the project live-searches');
     needForRealTrials(canSimulate, 'the supervisor, PostgreSQL, and Redis');
     if (mode === 'replay') replayTrials(context);

@@ -3,12 +3,11 @@
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, expect, test } from 'vitest';
-import { sampled } from '../../../dev/testing/cases.ts';
 import { pathsIn } from '../../../dev/testing/outside.ts';
 import { bundle } from '../../testing/bundle.ts';
 import { passedThrough } from './testing/passed-through.ts';
 
-const nodeBinaries = [process.execPath, ...sampled(pathsIn('FTEST_OTHER_NODES'), 1)];
+const nodeBinaries = [process.execPath, ...pathsIn('FTEST_OTHER_NODES')];
 
 const listed = Object.entries(passedThrough).flatMap(([owner, names]) =>
   names.split(/\s+/).map((name) => `${owner}.${name}`),

@@ -71,7 +71,10 @@ describe.skipIf(!canSimulate)('in the simulator', () => {
     ];
 
     // Redis starts much more quickly, so it gets every fault.
-    test.for(store === 'db' ? sampled(outages, 2) : outages)(
+    const powerFailure = outages.find(([fault]) => fault === 'lose-unfsynced');
+    const others = outages.filter((each) => each !== powerFailure);
+
+    test.for(store === 'db' ? [powerFailure, ...sampled(others, 1)] : outages)(
       'is unavailable from %s until %s, and keeps its data',
       async ([start, end, fault, undo]) => {
         const { results, history } = await runWith(targetWith(only, store), [`at 1 s ${fault}`, `at 2 s ${undo}`]);
