@@ -98,6 +98,7 @@ export const slowestFiles = [
   'engine/races/search-pool.test.ts',
   'examples/nodes.test.ts',
   'runtime/real/loopback/run.test.ts',
+  'targets/real/databases/faults.test.ts',
   'targets/real/etcd/members.test.ts',
   'targets/real/etcd/three-members.test.ts',
 ];
