@@ -89,6 +89,7 @@ export const recordedSearches = ['engine/races/*.recorded.test.ts'];
 export const slowestFiles = [
   'cli/commands/clean.test.ts',
   'cli/docker-docs.test.ts',
+  'cli/explore-cluster.test.ts',
   'cli/stack.test.ts',
   'engine/races/harvest.test.ts',
   'engine/races/harvest-workers.test.ts',

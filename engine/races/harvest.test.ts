@@ -82,7 +82,7 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     const fixed = targetOf(nodeServer, { db: { kind: 'postgres', schema: migrations }, cache }, { IS_FIXED: '1' });
     expect((await replay({ run, target: fixed, harvest })).valid).toBe(true);
     await races({ target: fixed, harvest, store, seed: 20, report: false, onProgress, ...onlyRecording });
-    expect(messages).toContainEqual(expect.stringContaining('with 1 changed route (POST /counters/:id/add), then'));
+    expect(messages).toContain('starting with 1 changed route (POST /counters/:id/add)');
     await expect(replay({ run, target, harvest: 'true' })).resolves.toMatchObject({
       findings: [{ error: expect.stringContaining('no writing request from adds') }],
     });
