@@ -92,7 +92,8 @@ const linesOf = (seed, diskModel, plan) =>
     return lines;
   });
 
-const cases = Array.from({ length: isThorough ? 24 : 3 }, (_, i) => [diskModels[i % 3], i + 4]);
+/** The first case renames a hard link of a symbolic link to another. */
+const cases = Array.from({ length: isThorough ? 24 : 3 }, (_, i) => [diskModels[i % 3], 4 + ((i + 21) % 24)]);
 
 test.runIf(hasSupervisor).for(cases)('both front ends keep the same files on %s, seed %i', async ([model, seed]) => {
   const workingFolder = mkdtempSync(join(tmpdir(), 'ftest-one-disk-'));

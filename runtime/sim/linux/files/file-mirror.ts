@@ -42,6 +42,7 @@ export class FileMirror {
   readonly #files: RootFolder;
   readonly #root = new Folder(attributesOf(0, 0));
   readonly #filesByInode = new Map<string, File>();
+  readonly #symbolicLinksByInode = new Map<string, Special>();
   /** The inode number that each node had at its latest `copyAttributes`. */
   readonly #inodes = new WeakMap<Node, bigint>();
 
@@ -85,7 +86,8 @@ export class FileMirror {
     if (stats === undefined) return undefined;
     const attributes = attributesIn(stats);
     if (stats.isDirectory()) return new Folder(attributes);
-    if (!stats.isFile()) return new Special(attributes, stats.isSymbolicLink() ? readlinkSync(place) : '', 0);
+    if (stats.isSymbolicLink()) return this.#symbolicLinkFor(place, stats);
+    if (!stats.isFile()) return new Special(attributes, '', 0);
     const known = this.#filesByInode.get(this.#files.identityOf(stats));
     if (known !== undefined) return known;
     const size = Number(stats.size);
@@ -95,6 +97,15 @@ export class FileMirror {
     const file = new File(attributes, FileContent.durable(bytes, size));
     if (!(isBelowOverlay(stats) && stats.nlink > 1)) this.#filesByInode.set(this.#files.identityOf(stats), file);
     return file;
+  }
+
+  /** Its hard links must share a node too, because renaming one of them to another does nothing. */
+  #symbolicLinkFor(place: string, stats: BigIntStats): Special {
+    const identity = this.#files.identityOf(stats);
+    const known = stats.nlink > 1 && !isBelowOverlay(stats) ? this.#symbolicLinksByInode.get(identity) : undefined;
+    const link = known ?? new Special(attributesIn(stats), readlinkSync(place), 0);
+    this.#symbolicLinksByInode.set(identity, link);
+    return link;
   }
 
   /** Copies all that is needed to create a node again under an earlier name: attributes, and everything below a folder. */
