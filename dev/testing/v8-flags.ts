@@ -1,6 +1,6 @@
 /**
  * The flags of the Node processes that tests run in and start. No core is idle and most code runs briefly, so background GC
- * and eager optimization would cost 40% of the time.
+ * and eager optimization would cost more time than they save.
  */
 export const thriftyFlags: readonly string[] = [
   '--single-threaded-gc',
