@@ -19,7 +19,7 @@ const projects = {
     'cli/commands/{init/check-app,races,record,replay-inputs}.test.ts',
     'dev/bench/race-services/sample.test.ts',
     'engine/explore/{application-cause,worker-requests}.test.ts',
-    'engine/races/{confirmations,harvest,harvest-workers,inside-statements,long-test}.test.ts',
+    'engine/races/{confirmations,harvest,harvest-workers,inside-statements}.test.ts',
     'engine/races/{search-pool,shared-connection-search}.test.ts',
     'engine/simulator/{move-to-supervisor,yield-points}.test.ts',
     'examples/{go-in-simulator,native-programs,ten-bugs}.test.ts',

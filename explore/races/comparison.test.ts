@@ -242,46 +242,15 @@ describe('crashes', () => {
   });
 });
 
-describe('a spare copy', () => {
-  const hasSpare = ({ experiment }) => experiment?.spareRole !== undefined;
-
-  /** The request has three points for a crash. A retry that `isWrong` leaves a further row. */
-  function searchWithSpare(isWrong, fields = {}) {
-    const request = post('/setup', function* (context) {
-      for (const table of ['users', 'teams', 'roles', 'plans']) yield* write(table, 1);
-      if (context.hasCrashed && isWrong(context)) yield* insert('orphans');
-    });
-    return search({ requests: [request], allowsTwoCopies: true, hasCostlyStart: true, ...fields }, { stagesMax: 1 });
+test('every crash is followed by a restart, whose recovery may do the harm', async () => {
+  const request = post('/setup', function* () {
+    for (const table of ['users', 'teams', 'roles', 'plans']) yield* write(table, 1);
+  });
+  function* onRestart() {
+    if ((yield* read('roles')) > (yield* read('plans'))) yield* insert('orphans');
   }
-
-  const crashesOf = ({ trials }) =>
-    trials
-      .filter(({ script, experiment }) => script === 'crash' && !experiment.probes)
-      .map((trial) => (hasSpare(trial) ? 'spare' : 'restart'));
-  const crashesBefore = (table, { experiment }) => experiment.script.holds[0].site === `UPDATE ${table}`;
-
-  test('takes the retries, but a real restart confirms a finding', async () => {
-    const results = await searchWithSpare((context) => crashesBefore('plans', context));
-    expect(crashesOf(results)).toEqual(['spare', 'spare', 'spare', 'restart']);
-    expect(outcomeOf(results, 'crash')).toBe('crash in orphans');
-  });
-
-  test('causes no finding by itself, and each order counts once', async () => {
-    const results = await searchWithSpare((context) => hasSpare(context) && crashesBefore('plans', context));
-    expect(results.pairs[1]).toMatchObject({ form: 'crash', status: 'passed', orders: 3 });
-  });
-
-  test('has its passed orders repeated once it has differed from a restart', async () => {
-    const results = await searchWithSpare((context) => crashesBefore(hasSpare(context) ? 'plans' : 'teams', context));
-    expect(results.findings).toMatchObject([{ kind: 'crash', order: { holds: [{ site: 'UPDATE teams' }] } }]);
-  });
-
-  test('is given up if its run fails', async () => {
-    const report = (facts) => facts.script === 'crash' && hasSpare(facts) && { failure: 'no reply' };
-    const results = await searchWithSpare(() => false, { report });
-    expect(crashesOf(results)).toEqual(['spare', 'restart', 'restart', 'restart']);
-    expect(outcomeOf(results, 'crash')).toBe('passed');
-  });
+  const results = await search({ requests: [request], allowsTwoCopies: true, onRestart }, { stagesMax: 1 });
+  expect(outcomeOf(results, 'crash')).toBe('crash in orphans');
 });
 
 describe('a run with another hold', () => {

@@ -47,8 +47,6 @@ export class Comparison {
   hasShutOut = false;
   /** The orders in which the second request has waited for a lock before it changed anything. */
   readonly lockedOutIn = new Set<RaceOrder>();
-  /** Whether a second copy takes the place of the restart after a crash. Undefined until the first order. */
-  usesSpare: boolean | undefined;
   readonly #test: RecordedTest;
   readonly #pair: Pair;
   readonly #serial: SerialRuns;
@@ -70,16 +68,6 @@ export class Comparison {
 
   /** Resolves with `missed` if the request never came to the order's first hold, and with `serial` if two did not overlap. */
   async attempt(order: RaceOrder): Promise<Suspect | 'passed' | 'missed' | 'serial'> {
-    this.usesSpare ??= this.#crashesRequest && (await this.#test.restarts.canUseSpare(this.#pair.first));
-    if (this.usesSpare) {
-      const outcome = await this.#attempt(order).catch(() => 'missed' as const);
-      if (outcome !== 'missed') return outcome;
-      this.usesSpare = false;
-    }
-    return this.#attempt(order);
-  }
-
-  async #attempt(order: RaceOrder): ReturnType<Comparison['attempt']> {
     const run = await this.#perform(order, 'main');
     if (order.holds.length > 0 && run.holdsReached === 0) return 'missed';
     if (this.#pair.expectsOnce && order.holds.length === 0 && run.replies.some(mayRefuseSignature))
@@ -104,16 +92,6 @@ export class Comparison {
    * result then equals a serial one. Throws an Untestable if it differs in another way.
    */
   async confirm(suspect: Suspect): Promise<Suspect | undefined> {
-    if (!suspect.run.hasUsedSpare) return this.#confirm(suspect);
-    const confirmed = await this.#confirm(suspect).catch(() => undefined);
-    if (confirmed !== undefined) return confirmed;
-    // The second copy has not behaved like a restart.
-    this.usesSpare = false;
-    const again = await this.#attempt(suspect.order);
-    return typeof again === 'object' ? this.#confirm(again) : undefined;
-  }
-
-  async #confirm(suspect: Suspect): Promise<Suspect | undefined> {
     const { order, kind, differences, excused } = suspect;
     const isPatient = this.#mayHeal(suspect);
     const run = await this.#repeatInAnotherBoot(suspect, { isPatient, isTraced: true });
@@ -207,15 +185,8 @@ export class Comparison {
   }
 
   async #perform(order: RaceOrder, boot: Boot, variation: Variation = {}): Promise<Run> {
-    // A later failure is verified with a single probe, and the spare may lack what earlier requests have left in memory.
-    const hasUsedSpare = this.usesSpare === true && boot === 'main' && variation.probes?.length !== 1;
-    const spareRole = hasUsedSpare ? this.#pair.first.request.role : undefined;
-    const run = await this.#serial.perform(this.#scriptOf(order), boot, {
-      ...variation,
-      copies: order.copies,
-      spareRole,
-    });
-    return this.#crashesRequest ? { ...run, hasUsedSpare, context: { ...run.context, delayMs: healingMs } } : run;
+    const run = await this.#serial.perform(this.#scriptOf(order), boot, { ...variation, copies: order.copies });
+    return this.#crashesRequest ? { ...run, context: { ...run.context, delayMs: healingMs } } : run;
   }
 
   /** Gathers evidence about generated values only as long as a difference remains. */
@@ -235,7 +206,6 @@ export class Comparison {
   async #learnFromRestart(run: Run): Promise<void> {
     const isLoggedOut = ({ replies }: Run): boolean => replies.some((reply) => reply?.status === 401);
     if (isLoggedOut(run) && !isLoggedOut(await this.#serial.inOrder([0, 1]))) throw new Untestable('session-lost');
-    if (run.hasUsedSpare) return;
     this.#restart ??= this.#serial.perform({ type: 'restart' }, 'main', { isPatient: true });
     const restart = await this.#restart;
     this.#startUpPlaces = changedPlacesOf(factsOf([restart], this.#serial.rules)[0]!);

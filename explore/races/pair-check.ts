@@ -50,7 +50,6 @@ export class PairCheck {
   #missedOrders = 0;
   /** Minor differences wait, because a more serious one often has the same cause, and other pairs have not been tried. */
   readonly #postponed: Suspect[] = [];
-  readonly #passedWithSpare: StagedOrder[] = [];
   readonly #reported = new Set<string>();
   /** An accepted difference does not count, because nobody will fix its cause. */
   #hasDataFinding = false;
@@ -202,10 +201,8 @@ export class PairCheck {
 
   async #runOrders(stage: Stage, isOver: () => boolean, turn: Turn<Pair>): Promise<void> {
     const orders = this.#orders!;
-    const next = (): StagedOrder | undefined => {
-      if (!this.#comparison.usesSpare) this.#repeatOrdersOfSpare();
-      return orders.find((each) => stages.indexOf(each.stage) <= stages.indexOf(stage));
-    };
+    const next = (): StagedOrder | undefined =>
+      orders.find((each) => stages.indexOf(each.stage) <= stages.indexOf(stage));
     for (let order = next(); order !== undefined; order = next()) {
       // Other pairs are more likely to show a new cause.
       if (stage === stages[0] && this.#hasMainFinding) return;
@@ -214,7 +211,6 @@ export class PairCheck {
       const outcome = isNeeded ? await this.#comparison.attempt(order) : 'serial';
       this.#hasStoredHold ||= order.holds === this.earlier?.order.holds && outcome !== 'missed';
       if (typeof outcome === 'object') await this.#handle(outcome, turn);
-      if (outcome === 'passed' && this.#comparison.usesSpare) this.#passedWithSpare.push(order);
       if (isNeeded) this.ordersDone++;
       if (outcome !== 'missed' && outcome !== 'serial') this.#testedOrders++;
       // A fix may well have removed the statement of the earlier finding.
@@ -223,12 +219,6 @@ export class PairCheck {
       if (this.#comparison.lockedOutIn.has(order))
         for (const [index, each] of orders.entries()) orders[index] = postponedBehindLock(each, order);
     }
-  }
-
-  /** Called once the spare copy has not behaved like a restart. */
-  #repeatOrdersOfSpare(): void {
-    this.#testedOrders -= this.#passedWithSpare.length;
-    this.#orders!.unshift(...this.#passedWithSpare.splice(0));
   }
 
   #isNeeded({ needsSharedConnection }: StagedOrder): boolean {
@@ -253,7 +243,6 @@ export class PairCheck {
   async #plan(): Promise<StagedOrder[]> {
     const hasCopies = this.#test.trials.test.withTwoCopies !== undefined && this.pair.copies === undefined;
     if (this.earlier?.order.copies === 2 && !hasCopies) throw new Untestable('one-copy');
-    if (this.earlier !== undefined) this.#comparison.usesSpare = false;
     await this.#serial.prepare();
     const orders = [
       ...(this.earlier === undefined ? [] : [{ ...this.earlier.order, stage: 'first-writes' } as const]),

@@ -38,7 +38,7 @@ test('a job cannot overtake a request that has replied', () => {
 
 test('an order whose hold is not reached counts as missed, and not as tested', async () => {
   const statements = [write('one'), write('two'), write('three')];
-  const recorded = { ...testWith({ statements }), restarts: { canUseSpare: () => false } };
+  const recorded = testWith({ statements });
   const serial = { prepare() {}, statementsOf: () => statements, perform: () => ({ holdsReached: 0 }) };
   const check = new PairCheck(recorded, new PairChooser(false).pairsOf(recorded)[1], serial);
   await check.runStage('first-writes', () => false);

@@ -30,7 +30,6 @@ import { SearchMemory } from './search-memory.ts';
 import { SerialRuns } from './serial-runs.ts';
 import type { TestRequest } from './test-requests.ts';
 import { type RacedTest, type RunSpec, Trials } from './trials.ts';
-import { chooseWarmUp } from './warm-up.ts';
 import { unusedWebhooksOf } from './webhook-pairs.ts';
 
 export interface RaceSearchOptions extends RaceSettings {
@@ -242,9 +241,7 @@ export class RaceSearch {
         const trials = new Trials(test, counted);
         const plain = await recordTest(trials, ignore);
         const hasJobs = typeof plain !== 'string' && needsJobs && trials.canTestJobs;
-        const whole = hasJobs ? await withJobs(plain, width, storedJobs) : plain;
-        if (typeof whole !== 'string' && only === undefined) await chooseWarmUp(whole);
-        recorded[index] = whole;
+        recorded[index] = hasJobs ? await withJobs(plain, width, storedJobs) : plain;
       },
     }));
     await runInOrder(tasks, width);

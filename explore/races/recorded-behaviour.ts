@@ -22,19 +22,11 @@ export function deviationOf({ reply, statements }: TestRequest, index: number, r
   return recorded.length === 0 || overlaps(recorded, actual) ? undefined : 'no longer wrote';
 }
 
-/** Whether a request has used data with the same statements as in the recording, and has had the same status. */
-export function sendsRecordedStatements(recorded: TestRequest, index: number, run: Run): boolean {
-  const sitesOf = (statements: readonly Statement[]): string =>
-    JSON.stringify(statements.filter(mayBeginJob).map(({ site }) => site));
-  const actual = run.statements.filter(({ during }) => during === index);
-  return deviationOf(recorded, index, run) === undefined && sitesOf(actual) === sitesOf(recorded.statements);
-}
-
 const isState = (value: Json): boolean =>
   value === null || typeof value === 'boolean' || (typeof value === 'string' && isWords(value));
 
 /** Describes a change without the values that could be generated. */
-export const outlineOf = ({ table, before, after }: Change): string =>
+const outlineOf = ({ table, before, after }: Change): string =>
   JSON.stringify([
     table,
     before === undefined,

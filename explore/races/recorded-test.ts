@@ -13,7 +13,6 @@ import { attemptCountersOf } from './attempt-counters.ts';
 import { noteBlindSpots } from './blind-spots.ts';
 import { noteLostRoutes } from './harvested-routes.ts';
 import type { TestJob } from './jobs/test-jobs.ts';
-import { Restarts } from './restarts.ts';
 import { sessionTablesOf } from './sessions.ts';
 import { mayBeOfJob, type RecordedTwice, recordedTwice, type TestRequest, testRequestsOf } from './test-requests.ts';
 import type { Trials } from './trials.ts';
@@ -21,8 +20,6 @@ import type { Trials } from './trials.ts';
 export interface RecordedTest {
   readonly trials: Trials;
   readonly requests: readonly TestRequest[];
-  /** The second recording, which has the boot of the experiments. */
-  readonly mainRecording: Recording;
   /** Each job once for every request after which it has worked. Empty until `withJobs`. */
   readonly jobs: readonly TestJob[];
   /** The names of the jobs that have changed nothing. */
@@ -32,11 +29,9 @@ export interface RecordedTest {
   /** One statement for each site that was sent outside a request. */
   readonly strayWork: readonly Statement[];
   readonly backendRoles: Recording['backendRoles'];
-  readonly directStatements: Recording['directStatements'];
   readonly readers: Recording['readers'];
   readonly rules: DataRules;
   readonly background: Background;
-  readonly restarts: Restarts;
   readonly attemptCounters: readonly string[];
   readonly sessionTables: readonly string[];
   /** The tables in which the serial runs of some pair have revealed further background work. Only that pair ignores them. */
@@ -64,11 +59,11 @@ function explainNoRequests(isCommand: boolean, { directStatements }: Recording):
     : `sent no request to the application. ${remedy}`;
 }
 
-/** Returns the first line, and those of a command's output that seem to name what failed. */
-function abridgeFailure(failure: string): string {
+/** Returns the first line, those of a command's output that seem to name what failed, and the hints. */
+function abridgeFailure(failure: string, hints: readonly string[]): string {
   const [first, ...output] = failure.split('\n').map((line) => line.trim());
   return truncate(
-    [first, ...output.filter((line) => /fail|error|not ok|standIns|[✕✖×]/i.test(line))].join('; '),
+    [first, ...output.filter((line) => /fail|error|not ok|[✕✖×]/i.test(line)), ...hints].join('; '),
     failureLengthMax,
   );
 }
@@ -148,7 +143,8 @@ async function recordWith(trials: Trials, ignored: readonly string[]): Promise<R
   const name = describeSource(trials.source);
   const subject = capitalize(name);
   const report = await trials.record();
-  const { recording: first, exit, failure, brokenRules, isFatal } = report;
+  const { recording: first, exit, failure, brokenRules, isFatal, hints = [] } = report;
+  const withHints = (text: string | undefined): string => [text, ...hints].join('\n');
   const hasChanges = first?.requests.some(({ changes }) => changes.length > 0);
   const survivesExit = trials.source.kind === 'harvest' && hasChanges;
   const obstacle =
@@ -156,7 +152,7 @@ async function recordWith(trials: Trials, ignored: readonly string[]): Promise<R
   if (obstacle !== undefined || first === undefined) {
     const isEarly = first?.requests.length === 0;
     const advice = isCommand && isEarly ? '\nThe application is at the address in FTEST_URL.' : '';
-    return `${subject} failed without any concurrency or fault${isEarly ? ', before its first request' : ''}: ${obstacle}${advice}`;
+    return `${subject} failed without any concurrency or fault${isEarly ? ', before its first request' : ''}: ${withHints(obstacle)}${advice}`;
   }
   const [unsent] = first.sourceGaps?.find(({ code }) => code === 'not-replayed')?.subjects ?? [];
   if (first.idle === undefined && unsent !== undefined)
@@ -164,7 +160,7 @@ async function recordWith(trials: Trials, ignored: readonly string[]): Promise<R
   if (first.idle === undefined) return `${subject} ${explainNoRequests(isCommand, first)}`;
   const { recording: second, failure: laterFailure } = await trials.recordAgain(report);
   if (second === undefined || second.requests.length === 0)
-    return `${subject} ran once, but failed with another seed: ${laterFailure}`;
+    return `${subject} ran once, but failed with another seed: ${withHints(laterFailure)}`;
 
   const recorded = recordedTwice(first, second);
   const rules = rulesOf(first, second, recorded, ignored);
@@ -173,9 +169,10 @@ async function recordWith(trials: Trials, ignored: readonly string[]): Promise<R
   noteBlindSpots(gaps, rules);
   noteLostRoutes(gaps, trials.source, requests);
   const anyFailure = failure ?? laterFailure ?? exit;
-  const problem = trials.source.kind === 'har' && anyFailure ? `${subject} failed: ${anyFailure}` : undefined;
+  const problem =
+    trials.source.kind === 'har' && anyFailure ? `${subject} failed: ${withHints(anyFailure)}` : undefined;
   if (anyFailure !== undefined && problem === undefined)
-    gaps.add('test-failed', [`${name} (${abridgeFailure(anyFailure)})`]);
+    gaps.add('test-failed', [`${name} (${abridgeFailure(anyFailure, hints)})`]);
   const { strayWork } = first.idle;
   const statements = [...strayWork, ...requests.flatMap((request) => request.statements)];
   if (!trials.canTestJobs)
@@ -186,17 +183,14 @@ async function recordWith(trials: Trials, ignored: readonly string[]): Promise<R
   return {
     trials,
     requests,
-    mainRecording: second,
     jobs: [],
     idleJobs: [],
     queues: [...new Set(statements.flatMap(({ queue }) => queue?.library ?? []))],
     strayWork,
     backendRoles: first.backendRoles,
-    directStatements: first.directStatements,
     readers: first.readers,
     rules,
     background: first.idle.background,
-    restarts: new Restarts(trials, requests, first),
     attemptCounters: attemptCountersOf(requests),
     sessionTables: sessionTablesOf(requests),
     backgroundPlaces: new Set(),

@@ -17,21 +17,12 @@ import type { Course } from './equivalent-orders.ts';
 import { rulesFor } from './jobs/bookkeeping.ts';
 import { mayUseNewId, namesNewRow } from './new-ids.ts';
 import type { Pair } from './pairs.ts';
-import { recordedAnswersFor } from './recorded-answers.ts';
-import {
-  deviationOf,
-  hasSameReplyKinds,
-  sendsRecordedStatements,
-  showsRecordedCourse,
-  takeSameCourse,
-} from './recorded-behaviour.ts';
+import { deviationOf, hasSameReplyKinds, showsRecordedCourse, takeSameCourse } from './recorded-behaviour.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import { needsColdRuns, tablesOf } from './test-requests.ts';
-import { type Boot, confirms, type Run, Untestable } from './trials.ts';
+import { type Boot, type Run, Untestable } from './trials.ts';
 
-export type Variation = Partial<
-  Pick<Experiment, 'copies' | 'isCold' | 'isPatient' | 'isTraced' | 'sequenceMove' | 'probes' | 'spareRole'>
-> &
+export type Variation = Partial<Pick<Experiment, 'copies' | 'isPatient' | 'isTraced' | 'sequenceMove' | 'probes'>> &
   Pick<SerialScript, 'jobs' | 'waits'>;
 
 const stallMsMin = 200;
@@ -44,7 +35,7 @@ export const mayRefuseSignature = (reply: Reply | null | undefined): boolean =>
   signatureStatuses.includes(reply?.status ?? 0);
 
 /** The way in which the experiments of a pair get to their requests. */
-type Approach = Pick<Experiment, 'answers' | 'setUp' | 'second' | 'sequenceMove'>;
+type Approach = Pick<Experiment, 'setUp' | 'second' | 'sequenceMove'>;
 
 interface SerialRun {
   readonly run: Run;
@@ -67,8 +58,6 @@ export class SerialRuns {
   /** The origin of each result of `inOrder`. */
   readonly #origins = new WeakMap<Outcome, SerialRun>();
   #approach: Approach = { setUp: [], sequenceMove: 'far' };
-  /** Whether its runs go without the test's warm-up. */
-  #isCold = false;
   #prepared: Promise<void> | undefined;
   #repeated: Promise<void> | undefined;
 
@@ -170,15 +159,13 @@ export class SerialRuns {
       ...(form === 'late-webhook' && { repeated: first.position }),
       ...(jobs.length > 0 && { jobs: jobs.map(({ trigger: _, ...job }) => job), fault, sharesTrigger }),
       ...this.#approach,
-      // A finding must appear in the whole test, and a probe may need any of its data.
-      ...((confirms(boot) || variation.probes) && { answers: undefined }),
       script,
       copies: 1,
       writtenTables: writtenTablesOf([...first.changes, ...second.changes]),
       background: this.#test.background,
       stallMs: Math.round(stallMsMin + 2 * Math.max(first.durationMs, second.durationMs)),
       hasFollowUps: [...first.statements, ...second.statements].some((each) => each.isAfterReply && !each.isFromWorker),
-      isCold: needsColdRuns(this.#test.requests) || this.#isCold,
+      isCold: needsColdRuns(this.#test.requests),
       ...variation,
       ...(copies && { copies }),
     };
@@ -195,8 +182,6 @@ export class SerialRuns {
   async #chooseApproach(): Promise<void> {
     const { form, first, second, replay, setUps } = this.#pair;
     this.#rules = withLearnedValues(this.#rules, [first.replies, second.replies], false);
-    if (first === second && this.#test.trials.hasWarmUp) await this.#chooseWarmOrCold();
-    if (await this.#leavesOutEarlierRequests()) return;
     let deviation: string | undefined;
     for (const setUp of setUps) {
       deviation = await this.#tryApproach({ setUp, second: replay });
@@ -214,43 +199,9 @@ export class SerialRuns {
     throw new Untestable('behaves-differently', deviation);
   }
 
-  /**
-   * The first writing request stays cold, so that it can show a race in a lazy initialization. So does a request whose copy is refused
-   * only after the warm-up, as by a rate limiter in the application's memory.
-   */
-  async #chooseWarmOrCold(): Promise<void> {
-    const { first, replay, setUps } = this.#pair;
-    this.#isCold = first === this.#test.requests.find(({ isWriting }) => isWriting);
-    if (this.#isCold) return;
-    this.#use({ setUp: setUps[0]!, second: replay });
-    const warm = await this.inOrder(this.#usualOrder);
-    if (deviationOf(first, 1, warm) === undefined) return;
-    const cold = await this.perform({ type: 'serial', order: this.#usualOrder }, 'main', { isCold: true });
-    this.#isCold = !this.#takeSameCourse(warm, cold);
-    if (this.#isCold) this.#runs.clear();
-  }
-
-  /** The requests may depend on an earlier one in a way that its statements do not show, as through the application's memory. */
-  async #leavesOutEarlierRequests(): Promise<boolean> {
-    const { form, first, second, replay, setUps } = this.#pair;
-    const answers = recordedAnswersFor(this.#test, this.#pair);
-    if (answers === undefined) return false;
-    const approach = { answers, setUp: setUps[0]!, second: replay };
-    this.#use(approach);
-    try {
-      const run = await this.inOrder(this.#usualOrder);
-      const requests = form === 'pair' ? [first, second] : [first];
-      if (run.brokenRules || !requests.every((each, index) => sendsRecordedStatements(each, index, run))) return false;
-      return (await this.#tryApproach(approach)) === undefined;
-    } catch (error) {
-      if (error instanceof Untestable) return false;
-      throw error;
-    }
-  }
-
   /** Forgets the runs of another approach. */
   #use(approach: Omit<Approach, 'sequenceMove'>): void {
-    const isSame = (['answers', 'setUp', 'second'] as const).every((key) => approach[key] === this.#approach[key]);
+    const isSame = (['setUp', 'second'] as const).every((key) => approach[key] === this.#approach[key]);
     if (!isSame) this.#runs.clear();
     this.#approach = { ...approach, sequenceMove: 'far' };
   }

@@ -27,23 +27,6 @@ test('a third boot has the usual clocks, and harvests and plain Node.js programs
   expect(await bootsOf({ app1: 1 }, 'confirming')).toEqual([recording, [12, 12, false]]);
 });
 
-test('an accepted warm-up precedes only the experiments with one copy in the main boot', async () => {
-  const warmUp = [{ position: [1, 0] }];
-  const spec = { seed: 10, runtime: 'sim', trial: { source: { kind: 'scenario' } } };
-  const trials = new Trials({ spec }, async ({ trial }) => ({
-    checkers: {},
-    trial: { recording: {}, observation: { isWarm: trial.warmUp === warmUp } },
-  }));
-  const isWarm = async (boot, fields) => (await trials.perform({ ...plainExperiment({}), ...fields }, boot)).isWarm;
-  await trials.tryWarmUp(warmUp, () => false);
-  expect(await isWarm('main')).toBe(false);
-  await trials.tryWarmUp(warmUp, () => true);
-  expect(await isWarm('main')).toBe(true);
-  for (const fields of [{ copies: 2 }, { spareRole: 'app' }, { isCold: true }])
-    expect(await isWarm('main', fields)).toBe(false);
-  for (const boot of ['other', 'confirming']) expect(await isWarm(boot)).toBe(false);
-});
-
 const update = { kind: 'statement', site: 'UPDATE a', verb: 'update', writes: ['a'], request: 0, source: 'app.js:1' };
 const read = { kind: 'statement', site: 'SELECT a', verb: 'select', reads: ['a'] };
 

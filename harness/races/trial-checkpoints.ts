@@ -29,17 +29,8 @@ function earlierPointsOf([unsafe, safe]: Position): readonly TrialCheckpoint[] {
   }));
 }
 
-const pointsAfterSpareOf = ({ experiment }: Trial): readonly TrialCheckpoint[] =>
-  experiment?.spareRole === undefined ? [] : [{ name: `after the spare of ${experiment.spareRole}`, isCommon: true }];
-
-export const checkpointsOf = (trial: Trial): readonly TrialCheckpoint[] => [
-  ...(trial.warmUp === undefined ? [] : [{ name: 'after the warm-up', isCommon: true }]),
-  ...pointsAfterSpareOf(trial),
-  ...pointsInTestOf(trial),
-];
-
-function pointsInTestOf({ experiment, source }: Trial): readonly TrialCheckpoint[] {
-  if (experiment === undefined || experiment.answers !== undefined) return [];
+export function checkpointsOf({ experiment, source }: Trial): readonly TrialCheckpoint[] {
+  if (experiment === undefined) return [];
   const { position, setUp, isRare, jobs } = experiment;
   const own = { name: beforeRequest(position), isCommon: false };
   const ofSetUp =

@@ -28,8 +28,6 @@ export interface Trial {
   readonly watchesIdle?: boolean;
   /** Whether supervised programs get the code that reports their source lines. It is inactive until an experiment has `hasStackTags`. */
   readonly loadsStackTags?: boolean;
-  /** The requests that are sent before the test, and whose changes in the databases are undone. */
-  readonly warmUp?: readonly Replay[] | undefined;
   readonly experiment?: Experiment;
 }
 
@@ -76,12 +74,6 @@ export interface AwaitedRequest {
   readonly name: string;
   /** The recorded response to the first request, with which the test goes on while that request is kept back. */
   readonly firstResponse: HttpResponse;
-}
-
-/** An earlier request of the test that is not sent, because the experiment does not need it. The test gets this response. */
-export interface RecordedAnswer {
-  readonly position: Position;
-  readonly response: HttpResponse;
 }
 
 /** Sequences are moved `far`, into `sequenceRange`, unless that changes the application's behaviour. `near` skips a few numbers. */
@@ -132,7 +124,6 @@ export interface Experiment {
   /** The position of the request with the index 0, which the test itself provides, and its name. */
   readonly position: Position;
   readonly name: string;
-  readonly answers?: readonly RecordedAnswer[] | undefined;
   /** The requests that the second one needs. They are sent first. */
   readonly setUp: readonly Replay[];
   /** The request with the index 1. Default: a copy of the first. */
@@ -151,8 +142,6 @@ export interface Experiment {
   readonly script: Script;
   /** With two, each request goes to its own copy. */
   readonly copies: 1 | 2;
-  /** The role that has a spare copy from before the test. A crashed node then stays down if the spare can take the retry. */
-  readonly spareRole?: string | undefined;
   /** The tables that the two requests changed in the recording. */
   readonly writtenTables: readonly WrittenTable[];
   readonly background: Background;
@@ -168,7 +157,7 @@ export interface Experiment {
   readonly hasStackTags?: boolean;
   /** Set if few experiments with this boot have the same position. */
   readonly isRare?: boolean;
-  /** Set if neither a warm-up nor another harvested case may come first, as none does in a replay. */
+  /** Set if no other harvested case may come first, as none does in a replay. */
   readonly isCold?: boolean;
   readonly probes?: readonly Probe[];
 }
@@ -238,8 +227,6 @@ export interface Recording extends Pick<DataRules, 'idColumns'> {
   readonly sourceGaps?: readonly RaceGap[];
   /** The number of statements that the test sent to a database itself. */
   readonly directStatements: number;
-  /** The data that those statements write. */
-  readonly directWrites: Access['writes'];
   /** Further requests that the source knows, but has not sent. */
   readonly readers: readonly ReadingRequest[];
   /** The parts of the databases that are not compared. */
@@ -285,16 +272,13 @@ export interface Observation extends Outcome {
   /** Set if background work was still going on when the data was read. */
   readonly isUnfinished?: boolean;
   readonly interruption?: JobInterruption | undefined;
-  /**
-   * The statements of the spare copy's start. Absent if that was part of the cluster's boot, or if a restart may use more than they
-   * show: a file that the start has written, or the tables behind a view or a function.
-   */
-  readonly spareStart?: readonly Statement[] | undefined;
 }
 
 export interface TrialReport {
   /** The reason why the test failed or did not reach the experiment. */
   readonly failure?: string | undefined;
+  /** Sentences that may explain a failure. */
+  readonly hints?: readonly string[] | undefined;
   /** The values that the test has sent or received as credentials in this run. */
   readonly credentials?: readonly string[];
   readonly recording?: Recording;

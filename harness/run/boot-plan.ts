@@ -58,21 +58,10 @@ export function bootPlanOf(cost: RunCost | undefined): BootPlan | undefined {
  */
 const trialNodejsMin = { start: 6000, sourceBytes: 4 * 2 ** 20 };
 
-/** About a second, or five trials. */
-const costlyStartMin = 10_000;
-
-/** Chooses how the trials of `races` start, from the cost of the first and the nodes that serve its requests. */
-export function trialBootPlanOf(
-  cost: RunCost | undefined,
-  servers: readonly string[],
-): { readonly bootSupervised: boolean; readonly hasCostlyStart: boolean; readonly startsInEachRun: boolean } {
-  const { nativeStarts = {}, nodejsStarts = {}, sourceBytes = 0 } = cost ?? {};
-  const bootSupervised = sumOf(nodejsStarts) >= trialNodejsMin.start || sourceBytes >= trialNodejsMin.sourceBytes;
-  return {
-    bootSupervised,
-    hasCostlyStart: bootSupervised || servers.some((id) => (nativeStarts[id] ?? 0) >= costlyStartMin),
-    startsInEachRun: !bootSupervised && servers.length > 0 && servers.every((id) => id in nodejsStarts),
-  };
+/** Whether the trials of `races` run their Node.js programs under the supervisor, given the cost of the first. */
+export function supervisesTrials(cost: RunCost | undefined): boolean {
+  const { nodejsStarts = {}, sourceBytes = 0 } = cost ?? {};
+  return sumOf(nodejsStarts) >= trialNodejsMin.start || sourceBytes >= trialNodejsMin.sourceBytes;
 }
 
 /** Whether the test leaves it to ftest to share boots. */

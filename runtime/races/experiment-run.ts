@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Change } from '../../checkers/serial/outcome.ts';
-import type { HttpRequest, HttpResponse } from '../../harness/races/http-messages.ts';
+import type { HttpRequest } from '../../harness/races/http-messages.ts';
 import { changedRowOf, readdressed } from '../../harness/races/lookups.ts';
 import { hasName } from '../../harness/races/names.ts';
 import type { Experiment, Observation, Position, ProbeResult, TrialReport } from '../../harness/races/trial.ts';
@@ -17,6 +17,7 @@ import { type Exchange, Exchanges } from './exchanges.ts';
 import { forward } from './forward.ts';
 import { ActivityWatch } from './jobs/activity-watch.ts';
 import { ScriptRunner } from './script-runner.ts';
+import { Participants } from './scripts/participants.ts';
 import { moveSequences } from './sequence-moves.ts';
 import type { TrialSetting } from './setting.ts';
 import { followUpMs } from './statement-watch.ts';
@@ -32,7 +33,6 @@ export class ExperimentRun {
   readonly #application: Application;
   readonly #exchanges = new Exchanges();
   readonly #checkpoints: ReadonlySet<string>;
-  readonly #answers: ReadonlyMap<string, HttpResponse>;
   readonly #startMs = Date.now();
 
   constructor(setting: TrialSetting, experiment: Experiment, data: DataWatch) {
@@ -40,7 +40,6 @@ export class ExperimentRun {
     this.#experiment = experiment;
     this.#data = data;
     this.#checkpoints = new Set(checkpointsOf(setting.trial).map(({ name }) => name));
-    this.#answers = new Map(experiment.answers?.map(({ position, response }) => [String(position), response]));
     this.#application = new Application(setting.system, setting.nodes, setting.credentials);
   }
 
@@ -54,11 +53,12 @@ export class ExperimentRun {
       return { watched: await watch.run(() => this.#application.send(first), script.watchMs) };
     }
     this.#exchanges.add(position, { request: first });
-    const runner = new ScriptRunner(this.#setting, this.#experiment, this.#application, this.#data);
+    const participants = new Participants(this.#setting, this.#experiment, this.#application);
+    const runner = new ScriptRunner(participants, this.#data);
     if (jobs === undefined) await this.#setUp();
     if (this.#experiment.hasStackTags) this.#setting.scope.beginStackTags?.();
     await runner.prepare();
-    const missingJob = jobs && (await this.#triggerJobs(runner, first));
+    const missingJob = jobs && (await this.#triggerJobs(participants, first));
     if (missingJob !== undefined) return { missingJob };
     const leading = repeated === undefined ? first : this.#exchanges.at(repeated)?.request;
     if (leading === undefined) return { failure: 'the test does not send the webhook in every run' };
@@ -82,10 +82,10 @@ export class ExperimentRun {
   }
 
   /** Resolves with the index of a job that has not come. */
-  async #triggerJobs(runner: ScriptRunner, trigger: HttpRequest): Promise<number | undefined> {
+  async #triggerJobs(participants: Participants, trigger: HttpRequest): Promise<number | undefined> {
     const { position, setUp, jobs, sharesTrigger } = this.#experiment;
     const send = (request: HttpRequest, awaited: readonly number[], at?: Position): Promise<number | undefined> =>
-      runner.sendBefore(
+      participants.sendBefore(
         request,
         async () => {
           const response = await this.#application.send(request);
@@ -162,7 +162,6 @@ export class ExperimentRun {
   }
 
   async #pass(request: HttpRequest, position: Position, client: TestClient): Promise<void> {
-    if (this.#answers.has(String(position))) return client.respond(this.#answers.get(String(position)));
     const response = await forward(request, client, this.#application);
     if (response === 'open') return;
     await this.#note(position, { request, response });

@@ -58,7 +58,6 @@ export class Recorder {
   readonly #requests: RecordedRequest[] = [];
   readonly #startMs = Date.now();
   readonly #strayWork = new Map<string, Statement>();
-  readonly #directWrites = new Set<string>();
   #directStatements = 0;
   #restarts = 0;
   #hasReset = false;
@@ -95,7 +94,6 @@ export class Recorder {
       idColumns: this.#data.idColumns,
       omitted: (await this.#data.omitted()).map(({ name, reason }) => `${name} (${reason.replace('-', ' ')})`),
       directStatements: this.#directStatements,
-      directWrites: [...this.#directWrites],
       backendRoles: this.#watch.calls.backends.map((node) => this.#watch.roleOf(node)),
       unreadableLinks: this.#setting.holds.unreadableLinks,
       uncompared: outside?.conclude(this.#requests.flatMap(({ statements }) => statements)) ?? [],
@@ -110,7 +108,6 @@ export class Recorder {
 
   #noteDirect({ empties, writes }: Statement): void {
     this.#directStatements++;
-    for (const resource of writes) this.#directWrites.add(resource);
     this.#hasReset ||= empties !== undefined;
     if (writes.length > 0) this.#markedSequences = undefined;
   }

@@ -38,8 +38,6 @@ export interface TrialSetting {
   readonly scope: ScenarioScope;
   readonly startClient: StartClient;
   readonly cron: CronCommands;
-  /** Prepares a node's plan on a new machine that is not a member of the cluster. The run fails if it exits. Only for the simulator. */
-  createCopyOf(node: string): Promise<{ readonly endpoint: NamedNode; start(): Promise<unknown> }>;
   /** Collects the credentials of this run, for the thread that prints the results. */
   readonly credentials: CredentialFinder;
 }

@@ -8,12 +8,6 @@ import type { TrialSetting } from './setting.ts';
 const incidentalFile =
   /\.(?:log(?:\.\d+)?|out|pid|lock|pyc)$|\/(?:logs?|\.?cache|__pycache__|hsperfdata_\w+|[\w.-]*compile-cache[\w.-]*)\/|-shm$/;
 
-const logOrBytecode = /\.(?:log(?:\.\d+)?|out|pyc)$|\/logs?\//;
-
-/** Returns a text that changes with any of a node's files, except logs and bytecode. */
-export const versionOfFiles = (versions: ReadonlyMap<string, string> = new Map()): string =>
-  JSON.stringify([...versions].filter(([path]) => !logOrBytecode.test(path)));
-
 export class UncomparedDataWatch {
   readonly #setting: TrialSetting;
   /** The nodes that are neither databases nor stand-ins. */

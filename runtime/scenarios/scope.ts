@@ -15,6 +15,8 @@ export interface ScenarioScope {
   requested?(): void;
   /** Shows a line of progress. */
   announce?(message: string): void;
+  /** Returns a sentence for each outside host that a program has looked up in vain. */
+  hints?(): readonly string[];
   /** Called at each checkpoint of a trial. */
   checkpoint?(): void;
   /** Makes supervised programs add their calling frames to their statements, if the trial has `loadsStackTags`. */

@@ -22,7 +22,6 @@ import {
   type Endpoint,
   identityPorts,
   type Member,
-  mainPortOf,
   type Placement,
 } from '../../harness/systems/container-system.ts';
 import { databaseOf, superuserUrlOf, urlOf, urlsOf } from '../../harness/systems/databases.ts';
@@ -46,7 +45,7 @@ import type { MembershipFault } from '../operator.ts';
 import type { Attach } from '../os/shell.ts';
 import type { StartClient } from '../os/start-client.ts';
 import type { ClusterParts, Hosting, Proxies } from '../pods/hosting.ts';
-import { auxiliaryCallbacksOf, type ClusterCallbacks, type PodNode } from '../pods/node.ts';
+import type { ClusterCallbacks, PodNode } from '../pods/node.ts';
 import type { Pod } from '../pods/pod.ts';
 import { runTrial } from '../races/run-trial.ts';
 import { needsProxy } from '../refusals.ts';
@@ -119,10 +118,7 @@ export class SystemNodes implements Hosting {
   #certificates: Certificates | undefined;
   #members: SystemMembers | undefined;
   #callbacks: ClusterCallbacks | undefined;
-  #auxiliaryPod: ClusterParts['auxiliaryPod'] | undefined;
   #nodes: readonly SystemNode[] = [];
-  /** The copies of nodes that a trial has added. */
-  readonly #copies: SystemNode[] = [];
   #endpoints: readonly Endpoint[] = [];
   #reach: Reach = reachAmong([]);
   #endBypass: (() => Promise<void>) | undefined;
@@ -233,7 +229,6 @@ export class SystemNodes implements Hosting {
     const { membership, operations = [] } = this.#system;
     this.operations = new SystemOperations(operations, this.#nodes);
     this.#callbacks = parts.callbacks;
-    this.#auxiliaryPod = parts.auxiliaryPod;
     if (membership !== undefined) {
       this.#members = manageMembers(membership, this.#nodes, (node, ids) => this.#startJoined(node, ids));
     }
@@ -271,29 +266,6 @@ export class SystemNodes implements Hosting {
         return sandbox;
       });
     }
-  }
-
-  /** See `TrialSetting.createCopyOf`. */
-  async #createCopyOf(original: string): Promise<SystemNode> {
-    const id = `${original}-spare`;
-    const placement = this.#placements.get(original)!;
-    const { role } = placement;
-    const clientPorts = [...new Set([mainPortOf(this.#system, original), ...this.#system.clientPorts])];
-    const pod = await this.#auxiliaryPod!(id, clientPorts, this.hostNames(original));
-    const { address } = pod;
-    const members = placement.members.map((each) => (each.id === original ? { ...each, address } : each));
-    const plan = this.#planOf({ ...placement, address, members }, this.#test);
-    const sandbox = await this.#maker.sandboxOf(id, plan, false, this.#closing.signal);
-    const watcher = this.#system.watcherOf?.(role) ?? this.#system;
-    const tls = this.#certificates?.client;
-    const node = new SystemNode(
-      { clientPorts, ...(watcher.ready && { ready: watcher.ready.bind(watcher) }) },
-      { id, role, pod, restarts: false, readyInLog: plan.readyInLog, ...(tls && { tls }), ...sandbox },
-      auxiliaryCallbacksOf(id, this.#callbacks!),
-    );
-    this.#copies.push(node);
-    await node.create();
-    return node;
   }
 
   async setUp(): Promise<void> {
@@ -369,8 +341,7 @@ export class SystemNodes implements Hosting {
     const { trial } = this.#test.spec;
     if (trial !== undefined) {
       const performTrial: Scenario = async (context) => {
-        const createCopyOf = (id: string) => this.#createCopyOf(id);
-        this.#trialReport = await runTrial({ ...running, trial, context, cron: this.#cron, createCopyOf });
+        this.#trialReport = await runTrial({ ...running, trial, context, cron: this.#cron });
       };
       return new ScenarioRunner({ ...options, scenario: performTrial });
     }
@@ -414,7 +385,7 @@ export class SystemNodes implements Hosting {
     this.#members?.close();
     void this.operations?.end();
     this.#closing.abort();
-    for (const node of [...this.#nodes, ...this.#copies]) node.retire();
+    for (const node of this.#nodes) node.retire();
     this.balancer?.retire();
     this.#clients.close();
     this.#command?.close();

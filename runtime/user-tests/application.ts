@@ -52,7 +52,6 @@ export class Application {
   readonly #system: Pick<ContainerSystem, 'isRefusal'>;
   readonly #nodes: readonly NamedNode[];
   readonly #credentials: CredentialFinder | undefined;
-  readonly #retired = new Set<string>();
 
   constructor(system: Pick<ContainerSystem, 'isRefusal'>, nodes: readonly NamedNode[], credentials?: CredentialFinder) {
     this.#system = system;
@@ -61,13 +60,8 @@ export class Application {
   }
 
   nodeFor({ role }: Pick<HttpRequest, 'role'>, copy = 0): NamedNode {
-    const copies = nodesNamed(this.#nodes, role).filter(({ node }) => !this.#retired.has(node));
+    const copies = nodesNamed(this.#nodes, role);
     return copies[copy % copies.length] as NamedNode;
-  }
-
-  /** Sends no further requests to a node. Its role must have another. */
-  retire(node: string): void {
-    this.#retired.add(node);
   }
 
   /**

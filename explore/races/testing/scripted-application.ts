@@ -59,7 +59,6 @@ export interface ScriptedApplication extends Pick<RacedTest, 'webhooks' | 'cron'
   readonly allowsTwoCopies?: boolean;
   /** Default: one if a request has a job, and otherwise none. */
   readonly workers?: number;
-  readonly hasCostlyStart?: boolean;
   /** The tables whose values expire. */
   readonly lifetimesMs?: Readonly<Record<string, number>>;
   readonly onIdle?: Handler;

@@ -107,7 +107,7 @@ export class ScriptedExperiment {
 
   #restart(): void {
     this.#cluster.hasCrashed = true;
-    if (this.#experiment.spareRole === undefined) this.#cluster.run(this.#cluster.application.onRestart);
+    this.#cluster.run(this.#cluster.application.onRestart);
   }
 
   #interruptJob(hold: HoldPoint | undefined): void {

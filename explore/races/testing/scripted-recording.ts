@@ -81,7 +81,6 @@ export function record(cluster: ScriptedCluster): Recording {
     streams: [],
     idColumns: {},
     directStatements: 0,
-    directWrites: [],
     readers: [],
     omitted: [],
     backendRoles: [],

@@ -70,8 +70,7 @@ async function runTrial(application: ScriptedApplication, spec: TestSpec): Promi
     assertions: { valid: isConsistent, violated: [{ message: 'consistent' }], reason: 'the data is inconsistent' },
     nodes: { valid: !application.exits?.(facts), reason: 'app1 exited' },
   };
-  const cost = { nativeStarts: { app1: application.hasCostlyStart ? Infinity : 0 } };
-  return { trial, checkers, cost } as unknown as Results;
+  return { trial, checkers } as unknown as Results;
 }
 
 const isFirstRunOfOrder = ({ experiment }: Trial): boolean =>

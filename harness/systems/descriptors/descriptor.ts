@@ -15,8 +15,6 @@ export interface DatabaseDescriptor<Definition extends { readonly kind: string }
   readonly hidesUncommittedWrites?: true;
   /** Set if the server never writes most of the files in its data folder, and tolerates `supervisor/deferred-copies.c`. */
   readonly hasUnusedFiles?: true;
-  /** Set if its store in `races` has `prepareUndo`. */
-  readonly canUndoChanges?: true;
   /** Set if it keeps reading /proc/self/stat for its statistics, and works without that file. */
   readonly pollsOwnStat?: true;
   /** The variable in which a test command gets its URL. */

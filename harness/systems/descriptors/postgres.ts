@@ -25,7 +25,6 @@ export const postgres: DatabaseDescriptor<PostgresDatabase> = {
   systemSchemas: ['information_schema', 'pg_catalog'],
   sharesConnections: false,
   hidesUncommittedWrites: true,
-  canUndoChanges: true,
   hasUnusedFiles: true,
   urlVariable: 'DATABASE_URL',
   usualName: 'db',

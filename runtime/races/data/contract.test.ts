@@ -105,48 +105,6 @@ for (const { database, canRun, types, connect, tables, counter, nextValue } of [
       await expectExact(1, 2);
     });
 
-    if (database.kind === 'postgres') {
-      const expectUndone = async (statements) => {
-        const read = () => sql('SELECT whole::text FROM t AS whole ORDER BY 1');
-        const before = await read();
-        await server.data.undoing(async () => {
-          await sql(statements);
-          expect(await read()).not.toEqual(before);
-        });
-        expect(await read()).toEqual(before);
-      };
-      const changesTo = (value) =>
-        `UPDATE t SET v = ${value} WHERE id = 1; DELETE FROM t WHERE id = 2; INSERT INTO t (id, v) VALUES (3, ${value})`;
-
-      test.each(Object.entries({ ...types.keys, ...types.others }))(
-        'changes of %s are undone',
-        async (type, [a, b]) => {
-          await define(`CREATE TABLE t (id int PRIMARY KEY, v ${type}); INSERT INTO t VALUES (1, ${a}), (2, NULL)`);
-          await expectUndone(changesTo(b));
-        },
-      );
-
-      test.each(Object.entries({ ...commonTables, ...tables }))(
-        'changes in a table with %s are undone',
-        async (_, definition) => {
-          await define(`${definition}; INSERT INTO t (id, v) VALUES (1, 1), (2, 2)`);
-          await expectUndone(
-            'UPDATE t SET v = 5 WHERE id = 1; DELETE FROM t WHERE id = 2; INSERT INTO t (id, v) VALUES (3, 2)',
-          );
-        },
-      );
-
-      test('an undo resets sequences, and does not cascade', async () => {
-        await define(
-          `CREATE TABLE t (id int PRIMARY KEY GENERATED ALWAYS AS IDENTITY, v int, parent int REFERENCES t ON DELETE CASCADE)`,
-        );
-        await expectUndone('INSERT INTO t (v) VALUES (1)');
-        await sql('INSERT INTO t (parent) VALUES (NULL), (1)');
-        await expectUndone('UPDATE t SET v = 1 WHERE id = 1; INSERT INTO t (v) VALUES (1)');
-        expect(await sql('INSERT INTO t (v) VALUES (1) RETURNING id')).toEqual([{ id: 3 }]);
-      });
-    }
-
     test('equal rows count separately', async () => {
       await define('CREATE TABLE t (v int); INSERT INTO t VALUES (1)');
       const row = { table: 't', after: { v: 1 } };

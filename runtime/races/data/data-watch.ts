@@ -66,13 +66,6 @@ export class DataWatch {
     return (await Promise.all([...this.#stores.values()].map((store) => store.changes()))).flat();
   }
 
-  /** Undoes the changes during `work`, in the stores that can. */
-  async undoing(work: () => Promise<void>): Promise<void> {
-    const undos = await Promise.all([...this.#stores.values()].map((store) => store.prepareUndo?.()));
-    await work();
-    for (const undo of undos) await undo?.();
-  }
-
   async readSequences(): Promise<SequenceValues> {
     const entries = [...this.#stores].map(async ([node, { sequences }]) => [node, (await sequences?.read()) ?? {}]);
     return Object.fromEntries(await Promise.all(entries));

@@ -20,21 +20,6 @@ export class PostgresSequences extends Counters {
     this.#query = query;
   }
 
-  /** Returns a function that gives all sequences their present state again. */
-  async prepareUndo(): Promise<() => Promise<void>> {
-    const counters = await this.list();
-    return async () => {
-      await this.#query(
-        'SELECT setval(name, value, used) FROM unnest($1::text[], $2::int8[], $3::bool[]) AS former (name, value, used)',
-        [
-          counters.map(({ name }) => name),
-          counters.map(({ next, step, isUsed }) => String(isUsed ? next - step : next)),
-          counters.map(({ isUsed }) => isUsed),
-        ],
-      );
-    };
-  }
-
   protected async list(): Promise<readonly Counter[]> {
     const sequences = await this.#query.prepared<SequenceRow>(sequencesQuery);
     // After RESTART WITH, only the sequence itself has its next value.

@@ -10,7 +10,6 @@ import { PostgresBarrier } from './postgres-barrier.ts';
 import { readOmitted, readSchema, type Schema, type Table } from './postgres-schema.ts';
 import { PostgresSequences } from './postgres-sequences.ts';
 import { type Query, queryOf } from './postgres-session.ts';
-import { undoChanges } from './postgres-undo.ts';
 import type { OmittedData, Store } from './store.ts';
 
 interface RowVersion {
@@ -25,10 +24,6 @@ interface ChangedVersions {
   readonly gone: readonly RowVersion[];
   readonly added: readonly RowVersion[];
 }
-
-/** A location is a `ctid` followed by `xmin`. */
-const ctidsIn = (versions: readonly RowVersion[], index: number): readonly string[] =>
-  versions.flatMap(({ table, location }) => (table === index ? location.replace(/\d+$/, '') : []));
 
 /** PostgreSQL plans a long UNION in quadratic time. */
 const tablesPerQuery = 50;
@@ -108,23 +103,6 @@ export class PostgresStore implements Store {
     for (const version of gone) add('before', version);
     for (const version of added) add('after', version);
     return [...changes.values()];
-  }
-
-  async prepareUndo(): Promise<() => Promise<void>> {
-    const undoSequences = await this.sequences.prepareUndo();
-    await this.mark();
-    return async () => {
-      const { tables, gone, added } = await this.#compareSnapshots();
-      const changed = tables.map(({ quotedName }, index) => ({
-        quotedName,
-        gone: ctidsIn(gone, index),
-        added: ctidsIn(added, index),
-      }));
-      await undoChanges(this.#past, this.#present, changed);
-      await this.#past('ROLLBACK');
-      await this.#present('COMMIT');
-      await undoSequences();
-    };
   }
 
   omitted(): Promise<readonly OmittedData[]> {

@@ -12,8 +12,6 @@ export interface Store {
   sample?(): Promise<void>;
   /** Returns the committed changes since `mark`, which it needs again afterwards. */
   changes(): Promise<readonly Change[]>;
-  /** Returns a function that undoes all later changes of rows and sequences. Until then, no other method may be called. */
-  prepareUndo?(): Promise<() => Promise<void>>;
   /** Absent if the database has no sequences. */
   readonly sequences?: Sequences;
   /** Absent if the database runs each statement atomically. */

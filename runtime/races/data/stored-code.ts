@@ -46,10 +46,6 @@ export class ExpandedStatement {
     this.#code = [sql, ...called].join(';');
   }
 
-  get usesStoredCode(): boolean {
-    return this.#code !== this.#sql;
-  }
-
   get mayWrite(): boolean {
     return this.#code.match(writingStep) !== null;
   }

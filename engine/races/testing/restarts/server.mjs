@@ -1,25 +1,18 @@
-// The first three routes have two commits each, and a crash between them does harm for different reasons.
+// The first two routes have two commits each, and a crash between them does harm for different reasons.
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { hostname } from 'node:os';
 import pg from 'pg';
 
-// A large file makes the start count as costly.
+// A large file moves the program under the supervisor.
 await import(process.env.BUNDLE);
 
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 const add = async (table) => (await pool.query(`INSERT INTO ${table} VALUES ('a') ON CONFLICT DO NOTHING`)).rowCount;
-const marker = '/tmp/running';
-// With the marker, only a start after a crash looks at the orders.
-const recovers = process.env.START === 'orders' || existsSync(marker);
-if (process.env.START === 'marker') writeFileSync(marker, '');
-const hadOrder = recovers && (await pool.query('SELECT FROM orders')).rowCount > 0;
+const { rows } = await (await pool.connect()).query('SELECT pg_try_advisory_lock(1) AS "isAlone"');
+const hadOrder = rows[0].isAlone && (await pool.query('SELECT FROM orders')).rowCount > 0;
 const lock = '/tmp/import.lock';
 
 const routes = {
-  async '/teams'() {
-    if (await add('teams')) await add('owners');
-  },
   // Only the crashed node has the file.
   async '/imports'() {
     if (existsSync(lock)) return;
@@ -28,16 +21,11 @@ const routes = {
     await add('items');
     rmSync(lock);
   },
-  // Only a start after the crash sees the order.
+  // Only a copy that starts alone after the crash sees the order.
   async '/orders'() {
     if (hadOrder) return;
     await add('orders');
     await add('receipts');
-  },
-  // This is correct, but only the first copy does the second step.
-  async '/notes'() {
-    await add('notes');
-    if (hostname() === 'app1') await add('drafts');
   },
   async '/visits'() {
     const client = await pool.connect();

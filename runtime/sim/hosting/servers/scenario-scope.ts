@@ -7,6 +7,7 @@ import type { TestedSystem } from '../../../../harness/systems/target-kind.ts';
 import type { ScenarioScope } from '../../../scenarios/scope.ts';
 import { disksByNode } from '../../machine/files/simulated-disk.ts';
 import { trafficOf } from '../../machine/network/traffic.ts';
+import { unknownHostHints } from '../../machine/network/unknown-hosts.ts';
 import { runAs } from '../../machine/running.ts';
 import { loadedFiles } from '../../machine/stack-traces.ts';
 import type { World } from '../../machine/world.ts';
@@ -25,6 +26,7 @@ export function simulatedScope(world: World, system: TestedSystem, boot: Boot): 
     random: world.randomStream('scenario'),
     requested: () => boot.requested(),
     announce: (message) => runAs(undefined, () => broadcast('notice', message)),
+    hints: () => unknownHostHints(world),
     checkpoint: () => boot.passCheckpoint(),
     fileVersionsOf: (node) => world.stateOf(disksByNode).get(node)?.fileVersions(),
     freeze: (nodes) => world.stateOf(frozenNodesOf).freeze(nodes),

@@ -1,3 +1,0 @@
-CREATE TABLE notes (id serial PRIMARY KEY, number int);
-CREATE TABLE visits (id int PRIMARY KEY, total int NOT NULL);
-INSERT INTO visits VALUES (1, 0);
