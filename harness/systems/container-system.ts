@@ -231,6 +231,11 @@ export interface ContainerPlan {
 export interface Preparation {
   /** Describes the work for a notice, such as "running the migration knex migrate:latest". May be empty. */
   readonly activity: string;
+  /**
+   * The command that fills the volumes before `initialize`, and a text that changes whenever its result would. All schemas,
+   * projects, and start times share that result.
+   */
+  readonly emptyData: { readonly command: readonly string[]; readonly key: string };
   /** The migration's command. */
   readonly migrate?: readonly string[] | undefined;
   /**

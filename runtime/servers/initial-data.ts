@@ -1,11 +1,12 @@
 /**
  * Caches the volumes that a plan's `initialize` command fills. An entry is one file that appears by a rename and has a
- * checksum, so neither concurrent nor killed runs can expose a partial one.
+ * checksum, so neither concurrent nor killed runs can expose a partial one. A database has two entries: its empty data, and
+ * the result of applying a schema to a copy of that.
  */
 
 import { createHash, randomUUID } from 'node:crypto';
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
 import { gunzip, gzip } from 'node:zlib';
@@ -32,7 +33,15 @@ export const initializeTimeoutMs = 120_000;
 
 const entryFolder = (): string => cacheFolder('initial-data');
 
-export const removeInitialData = (): Promise<void> => rm(entryFolder(), { recursive: true, force: true });
+/** Empty data has its own folder, so that the entries of many schemas do not evict it. */
+const emptyEntryFolder = (): string => cacheFolder('empty-data');
+
+/** In real time, a command applies a schema again after this time, because its rows may have times such as `now()`. */
+const schemaAgeMsMax = 60_000;
+
+export async function removeInitialData(): Promise<void> {
+  for (const folder of [entryFolder(), emptyEntryFolder()]) await rm(folder, { recursive: true, force: true });
+}
 
 /** A runtime's access to the volumes of a node that has been created but not started. */
 export interface NewVolumes {
@@ -49,11 +58,12 @@ export interface NewVolumes {
 }
 
 /** Changes with the structure of an entry. */
-const entryFormat = 2;
+const entryFormat = 3;
 
 interface Entry {
   readonly archives: readonly Buffer[];
   readonly prepared: PreparedData | undefined;
+  readonly createdAtMs: number;
 }
 
 /** An entry lacks the migration's command, because that may have a secret, and CI systems share their caches. */
@@ -72,28 +82,48 @@ export async function fillVolumes(
   endpoint: Endpoint,
   access: NewVolumes,
 ): Promise<PreparedData | undefined> {
-  const { volumes = [] } = plan;
-  const key = initialDataKey(plan, access.installation);
-  const cached = await loadInitialData<Entry>(key);
-  if (cached !== undefined) {
-    if (plan.preparation?.migrate !== undefined)
-      access.announce?.(
-        "reusing the result of an earlier migration; the database's inputs decide when it runs again\n",
-      );
-    for (const [i, folder] of volumes.entries()) await access.unpack(folder, cached.archives[i] as Buffer);
-    return withCommand(cached.prepared, plan.preparation?.migrate);
-  }
-  if (plan.preparation?.activity) access.announce?.(preparingNotice(plan));
+  const { volumes = [], preparation } = plan;
+  const unpack = async ({ archives }: Entry): Promise<void> => {
+    for (const [i, folder] of volumes.entries()) await access.unpack(folder, archives[i] as Buffer);
+  };
+  const pack = async (prepared: PreparedData | undefined): Promise<Entry> => ({
+    archives: await Promise.all(volumes.map((folder) => access.pack(folder))),
+    prepared: withCommand(prepared, undefined),
+    createdAtMs: Date.now(),
+  });
   const execute: Execute = (command, environment, servers) =>
     withScratchServers(servers, () => (access.execute ?? executeHere)(command, environment, servers));
-  const prepared = await runInitializer(plan, access.sandboxFor, endpoint, execute);
-  const packed = Promise.all(volumes.map((folder) => access.pack(folder)));
-  await saveInitialData(
-    key,
-    packed.then((archives): Entry => ({ archives, prepared: withCommand(prepared, undefined) })),
-  );
-  return prepared;
+  const create = async (each: ContainerPlan, path: string): Promise<PreparedData | undefined> => {
+    const prepared = await runInitializer(each, access.sandboxFor, endpoint, execute);
+    await saveInitialData(path, pack(prepared));
+    return prepared;
+  };
+
+  const path = entryPathOf(plan, access.installation);
+  const cached = await loadInitialData<Entry>(path);
+  if (cached !== undefined && !hasExpired(cached, preparation)) {
+    if (preparation?.migrate !== undefined) access.announce?.(reuseNotice(cached));
+    await unpack(cached);
+    return withCommand(cached.prepared, preparation?.migrate);
+  }
+  if (cached === undefined && preparation?.activity) access.announce?.(preparingNotice(plan));
+  const empty = emptyDataOf(plan, access.installation);
+  if (empty !== undefined) {
+    const cachedEmpty = await loadInitialData<Entry>(empty.path);
+    await (cachedEmpty === undefined ? create(empty.plan, empty.path) : unpack(cachedEmpty));
+  }
+  return create(plan, path);
 }
+
+/** An entry does not expire during a command, whose runs may be compared. A migration is too slow to repeat. */
+function hasExpired({ createdAtMs, prepared }: Entry, preparation: Preparation | undefined): boolean {
+  if (!prepared?.origin.schemaFiles.length || preparation?.migrate !== undefined) return false;
+  const commandStartMs = Date.now() - 1000 * process.uptime();
+  return commandStartMs - createdAtMs > schemaAgeMsMax;
+}
+
+const reuseNotice = ({ createdAtMs }: Entry): string =>
+  `reusing the result of an earlier migration, which ran at ${new Date(createdAtMs).toISOString().slice(0, 16)}Z; the database's inputs decide when it runs again\n`;
 
 /** @param changedPath The path that has made the cached data obsolete, if it is known. */
 export function preparingNotice({ preparation }: ContainerPlan, changedPath?: string): string {
@@ -103,11 +133,24 @@ export function preparingNotice({ preparation }: ContainerPlan, changedPath?: st
   return `${displayText(maskSecrets(`preparing the initial data, which later runs reuse${activity}${reason}`))}\n`;
 }
 
-/** A prepared plan has its own key, because its ports and folder may differ in each run. */
-export const initialDataKey = (plan: ContainerPlan, installation: string, seesReads = false): string =>
+const entryNameOf = (installation: string, key: unknown): string =>
   createHash('sha256')
-    .update(JSON.stringify([entryFormat, installation, plan.preparation?.key(seesReads) ?? initializerOf(plan)]))
+    .update(JSON.stringify([entryFormat, installation, key]))
     .digest('hex');
+
+/** A prepared plan has its own key, because its ports and folder may differ in each run. */
+export const entryPathOf = (plan: ContainerPlan, installation: string, seesReads = false): string =>
+  join(entryFolder(), entryNameOf(installation, plan.preparation?.key(seesReads) ?? initializerOf(plan)));
+
+/** Returns the plan that creates a database's empty data, and the path of its entry. */
+export function emptyDataOf(
+  { preparation, ...plan }: ContainerPlan,
+  installation: string,
+): { readonly plan: ContainerPlan; readonly path: string } | undefined {
+  if (preparation === undefined) return undefined;
+  const { command, key } = preparation.emptyData;
+  return { plan: { ...plan, initialize: command }, path: join(emptyEntryFolder(), entryNameOf(installation, key)) };
+}
 
 export type Execute = Parameters<Preparation['run']>[1];
 
@@ -149,12 +192,14 @@ export async function runInitializer(
   sandboxFor: NewVolumes['sandboxFor'],
   server: Parameters<Preparation['run']>[0],
   execute: Execute,
+  onCreated?: () => void,
 ): Promise<PreparedData | undefined> {
   const output = newCommandOutput();
   const failed = (reason: string) => output.failure(["the plan's initialize command"], reason);
   const sandbox = sandboxFor(initializerOf(plan));
   const exited = new AbortController();
   await sandbox.create();
+  onCreated?.();
   const { ended } = await sandbox.attach((line) => output.add(line));
   await sandbox.start();
   void ended.finally(() => exited.abort()).catch(() => {});
@@ -177,18 +222,18 @@ export async function runInitializer(
 }
 
 /** Resolves with undefined if the cache has no intact entry. */
-export const loadInitialData = <Data>(key: string): Promise<Data | undefined> =>
-  readFile(join(entryFolder(), key))
+export const loadInitialData = <Data>(path: string): Promise<Data | undefined> =>
+  readFile(path)
     .then(async (bytes) => deserialize(await promisify(gunzip)(bytes)))
     .catch(() => undefined);
 
 /** Never rejects, because a cache that cannot be written only costs time. */
-export const saveInitialData = (key: string, data: Promise<unknown>): Promise<void> =>
-  data.then((value) => save(join(entryFolder(), key), value)).catch(() => {});
+export const saveInitialData = (path: string, data: Promise<unknown>): Promise<void> =>
+  data.then((value) => save(path, value)).catch(() => {});
 
 /** Adds an entry, and removes the oldest ones, including the partial files of killed runs. */
 async function save(entry: string, data: unknown): Promise<void> {
-  const [folder, partial] = [entryFolder(), `${entry}.${randomUUID()}`];
+  const [folder, partial] = [dirname(entry), `${entry}.${randomUUID()}`];
   await mkdir(folder, { recursive: true, mode: 0o700 });
   await writeFile(partial, await promisify(gzip)(serialize(data), { level: 1 }));
   await rename(partial, entry);

@@ -9,7 +9,6 @@ import { withImageFolder } from '../linux/checkpoint/image-folder.ts';
 import type { SharedBoot } from '../linux/checkpoint/shared-boot.ts';
 import { kernelsOf } from '../linux/kernel.ts';
 import { runAs } from '../machine/running.ts';
-import { startMs } from '../machine/wall-clock.ts';
 import { runMaelstromProgram } from './maelstrom/run.ts';
 import { fromCheckpoint } from './servers/checkpoints.ts';
 import { freshTarget, withResolvedParts } from './servers/fresh-target.ts';
@@ -51,8 +50,8 @@ function executeFromBoot(session: Session, options: ExecuteOptions): Promise<Exe
   return options.imageFolder === undefined ? withImageFolder(executeIn) : executeIn(options.imageFolder);
 }
 
-const clockShiftOf = ({ source, clockShiftMs = 0 }: Trial): number =>
-  clockShiftMs + (source.kind === 'harvest' ? source.endedAtMs - startMs : 0);
+const clockShiftOf = ({ source, clockShiftMs = 0 }: Trial, startMs: number): number =>
+  clockShiftMs + (source.kind === 'harvest' ? Math.max(0, source.endedAtMs - startMs) : 0);
 
 function executeOnce(outer: Session, options: ExecuteOptions, sharedBoot?: SharedBoot): Promise<Execution> {
   const { ftest, announce, imageFolder, ...supervision } = options;
@@ -62,7 +61,7 @@ function executeOnce(outer: Session, options: ExecuteOptions, sharedBoot?: Share
       const { system, spec } = session.test;
       Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot });
       if (spec.trial !== undefined) world.seedClients(spec.trial.testSeed);
-      world.shiftClocks(spec.trial === undefined ? 0 : clockShiftOf(spec.trial));
+      if (spec.trial !== undefined) world.wallClock.shiftMs = clockShiftOf(spec.trial, world.wallClock.startMs);
       world.sharesClientFetch = spec.trial !== undefined;
       // A harvested request lacks its test's mocks, and must only fail by itself.
       world.allowsUnknownNames = spec.trial?.source.kind === 'harvest';

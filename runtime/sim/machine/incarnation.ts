@@ -32,7 +32,6 @@ export class Machine {
     this.world = world;
     this.id = this.hostName = id;
     this.address = address;
-    this.clock.bump(world.clockShiftMs);
   }
 }
 

@@ -10,6 +10,7 @@ import { EventQueue } from '../timed/queue.ts';
 import { Incarnation, Machine } from './incarnation.ts';
 import { Optimization } from './optimization.ts';
 import { running } from './running.ts';
+import { WallClock } from './wall-clock.ts';
 
 /** The number of events between two turns of the real loop, in which the rest of the thread can run. */
 const batchSizeMax = 256;
@@ -43,8 +44,7 @@ export class World {
   seed: number;
   /** Nanoseconds since the simulation began. */
   now = 0;
-  /** The time by which all wall clocks start later than usual. */
-  clockShiftMs = 0;
+  readonly wallClock = new WallClock();
   /** Whether a name outside the cluster simply does not exist. Otherwise a Node.js program that looks it up ends the run. */
   allowsUnknownNames = false;
   /** Whether the harness may use the `fetch` of earlier runs, which has no timeouts. See ../nodejs/private/fetch.ts. */
@@ -95,12 +95,6 @@ export class World {
       reseedStream(stream, seed, name);
       this.#streams.delete(stream);
     }
-  }
-
-  /** Must be called before any node has a machine. */
-  shiftClocks(shiftMs: number): void {
-    this.clockShiftMs = shiftMs;
-    this.harness.machine.clock.bump(shiftMs);
   }
 
   at(time: number, owner: Incarnation | undefined, work: () => void): void {

@@ -104,7 +104,11 @@ function plan(
     const flags = Object.entries({ ...chosen, ...place }).map(([name, value]) => `-c ${shellWord(`${name}=${value}`)}`);
     return `exec postgres -D ${data} ${flags.join(' ')}`;
   };
-  const create = `${initdb} ${localeFlagsOf(database)} ${data} && echo 'host all all all trust' >> ${data}/pg_hba.conf`;
+  const create = `${initdb} ${localeFlagsOf(database)}`;
+  const emptyData = {
+    command: ['sh', '-c', `${path}\n${create} ${data} && echo 'host all all all trust' >> ${data}/pg_hba.conf`],
+    key: create,
+  };
   return {
     image,
     user: unprivilegedUser,
@@ -112,8 +116,8 @@ function plan(
       files: { '/etc/passwd': `nobody:x:${unprivilegedUser}::/:/bin/sh\n` },
     }),
     workingFolder: '/',
-    initialize: ['sh', '-c', `${path}\n${create} && ${serve(settings)} -c fsync=off`],
-    preparation: preparationOf(database, scratch, JSON.stringify([initdb, settings]), (server) =>
+    initialize: ['sh', '-c', `${path}\n${serve(settings)} -c fsync=off`],
+    preparation: preparationOf(database, scratch, emptyData, JSON.stringify(settings), (server) =>
       preparePostgres(database, server),
     ),
     entrypoint: ['sh', '-c', `${path}\n${serve({ ...(isRaceSearch && raceDefaults), ...settings })}`],

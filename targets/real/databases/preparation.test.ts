@@ -44,7 +44,9 @@ const migrationNamed = (name) => ({
 async function readData(probe) {
   const [[name, count, migratedAt]] = await probe('sql', 'TABLE migrated_table');
   const notes = await probe('sql', 'SELECT body FROM steps JOIN notes USING (id) ORDER BY id');
-  return { name, count, migratedAt, notes, countInRedis: await probe('command', ['GET', 'a']) };
+  const isRecent = "clock_timestamp BETWEEN now() - interval '30 minutes' AND now()";
+  const recentRows = await probe('sql', `SELECT name FROM migrated_table WHERE ${isRecent}`);
+  return { name, count, migratedAt, recentRows, notes, countInRedis: await probe('command', ['GET', 'a']) };
 }
 
 function readCache() {
@@ -52,7 +54,7 @@ function readCache() {
   return Buffer.concat(readdirSync(folder).map((name) => gunzipSync(readFileSync(join(folder, name)))));
 }
 
-/** Starts a project three times, and returns the data of each start. Tests share them, because initdb takes seconds. */
+/** Starts a project four times, and returns the data of each start. Tests share them, because initdb takes seconds. */
 const startsIn = once(async (runtime) => {
   vi.stubEnv('XDG_CACHE_HOME', folderWith({}));
   const project = folderWith({});
@@ -75,6 +77,8 @@ const startsIn = once(async (runtime) => {
     cached: { hasTable: entries.includes('migrated_table'), hasArgument: entries.includes('private-argument') },
     unchanged: await startWith({ 'other.js': '', ...migrationNamed('first') }),
     changed: await startWith(migrationNamed('second')),
+    reverted: await startWith(migrationNamed('first')),
+    emptyEntries: readdirSync(cacheFolder('empty-data')),
   };
 });
 
@@ -93,6 +97,17 @@ describe.for(['sim', 'process'])('in the runtime %s', (runtime) => {
     test("is cached without its migration's command, which may have a secret", async () => {
       const { cached } = await startsIn(runtime);
       expect(cached).toEqual({ hasTable: true, hasArgument: false });
+    });
+
+    test('has rows that are neither old nor from the future', async () => {
+      const { first } = await startsIn(runtime);
+      expect(first.recentRows).toEqual([['first']]);
+    });
+
+    test('shares its empty data between migrations, with the same result', async () => {
+      const { first, reverted, emptyEntries } = await startsIn(runtime);
+      expect(emptyEntries).toHaveLength(1);
+      expect(reverted).toEqual(first);
     });
 
     test('is migrated again only if an input has changed', async () => {

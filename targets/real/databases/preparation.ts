@@ -46,12 +46,13 @@ export interface ScratchDatabase {
 }
 
 /**
- * @param settings Identifies the options with which the data folder is created and served.
+ * @param settings Identifies the options with which the data folder is served.
  * @param prepare Loads the data, and shuts the server down.
  */
 export function preparationOf(
   database: SqlDatabase,
   scratch: readonly ScratchDatabase[],
+  emptyData: Preparation['emptyData'],
   settings: string,
   prepare: (server: NewServer) => Promise<PreparedData>,
 ): Preparation {
@@ -65,12 +66,13 @@ export function preparationOf(
     migrateEnvironment?.(url, Object.fromEntries(scratch.map(({ name, urlAt }, i) => [name, urlAt(scratchPorts[i]!)])));
   return {
     activity: steps.join(', and '),
+    emptyData,
     migrate,
     key(seesReads) {
       const anyUrl = superuserUrlOf(database, 'db', { [databasePorts[kind]]: databasePorts[kind] });
       const variables = variablesFor(anyUrl, fixedPorts);
       const inputs = inputsHashOf(database, variables, seesReads);
-      return JSON.stringify([settings, database, migrate && process.cwd(), variables, inputs]);
+      return JSON.stringify([emptyData.key, settings, database, migrate && process.cwd(), variables, inputs]);
     },
     run({ host, ports, isSimulated = false }, execute, signal) {
       const url = superuserUrlOf(database, host, ports);

@@ -1,6 +1,7 @@
 /**
  * The volumes that a native plan's `initialize` command or a container's first start fills. They are prepared in a simulation of their own, with a
- * fixed seed, so that a run is the same whether or not it finds them in the cache.
+ * fixed seed, so that a run is the same whether or not it finds them in the cache. That simulation begins at the run's start time, and the run's
+ * clocks continue from its end, so the data is neither old nor from the future.
  */
 
 import { createHash } from 'node:crypto';
@@ -8,12 +9,14 @@ import type { Announce } from '../../../../harness/run/interfaces.ts';
 import type { Ownership } from '../../../../harness/systems/container-settings.ts';
 import type { ContainerPlan, ScratchServer } from '../../../../harness/systems/container-system.ts';
 import { databasePorts, type PreparedData } from '../../../../harness/systems/databases.ts';
+import { nsPerMs } from '../../../../history/time-units.ts';
 import manifest from '../../../../package.json' with { type: 'json' };
 import { statOf, type TreeEntry } from '../../../disk/file-tree.ts';
 import { findProgram, fingerprintOf } from '../../../installed.ts';
 import {
   type Execute,
-  initialDataKey,
+  emptyDataOf,
+  entryPathOf,
   initializeTimeoutMs,
   loadInitialData,
   newCommandOutput,
@@ -44,6 +47,8 @@ interface Snapshot {
   readonly prepared: PreparedData | undefined;
   /** The snapshot is valid while these reads of its migration would have the same results. */
   readonly reads: readonly Read[];
+  /** The simulated time that its preparation took, rounded up to seconds. */
+  readonly durationMs: number;
 }
 
 interface LoadedSnapshot extends Snapshot {
@@ -52,8 +57,8 @@ interface LoadedSnapshot extends Snapshot {
   isFresh: boolean;
 }
 
-/** The clocks are set back by this much, so that nothing in a snapshot is from the future. */
-const ageMs = 3_600_000;
+/** The time at which a database's empty data is created. It precedes every start time. */
+const emptyDataStartMs = Date.UTC(2000, 6);
 
 const snapshotsMax = 8;
 const snapshots = new Map<string, LoadedSnapshot>();
@@ -64,28 +69,55 @@ const installations = new Map<string, string>();
 /** Ends a run before any node starts. The caller prepares the snapshot, and runs the test again. */
 export class SnapshotMissing extends Error {
   readonly #plan: ContainerPlan;
-  readonly #key: string;
+  readonly #path: string;
+  readonly #startMs: number;
 
-  constructor(plan: ContainerPlan, key: string) {
+  constructor(plan: ContainerPlan, path: string, startMs: number) {
     super("a plan's volumes have not been prepared");
     this.#plan = plan;
-    this.#key = key;
+    this.#path = path;
+    this.#startMs = startMs;
   }
 
   /** Announces the work, unless the cache has a valid snapshot. */
   async prepare(supervision: Supervision, announce: Announce | undefined): Promise<void> {
-    const cached = await loadInitialData<Snapshot>(this.#key);
+    const cached = await loadInitialData<Snapshot>(this.#path);
     let snapshot = cached && loaded(cached);
     const changedPath = snapshot?.readSet.changedPath();
     if (snapshot === undefined || changedPath !== undefined) {
       announce?.(preparingNotice(this.#plan, changedPath));
-      const made = await simulate(0, (world) => initialize(world, this.#plan), supervision);
-      await saveInitialData(this.#key, Promise.resolve(made));
+      const empty = await emptySnapshotOf(this.#plan, supervision);
+      const made = await makeSnapshot(this.#plan, this.#startMs, supervision, empty);
+      await saveInitialData(this.#path, Promise.resolve(made));
       snapshot = loaded(made);
     }
     if (snapshots.size >= snapshotsMax) snapshots.clear();
-    snapshots.set(this.#key, snapshot);
+    snapshots.set(this.#path, snapshot);
   }
+}
+
+async function emptySnapshotOf(plan: ContainerPlan, supervision: Supervision): Promise<Snapshot | undefined> {
+  const empty = emptyDataOf(plan, installationOf(plan));
+  if (empty === undefined) return undefined;
+  const cached = await loadInitialData<Snapshot>(empty.path);
+  if (cached !== undefined) return cached;
+  const made = await makeSnapshot(empty.plan, emptyDataStartMs, supervision);
+  await saveInitialData(empty.path, Promise.resolve(made));
+  return made;
+}
+
+function makeSnapshot(
+  plan: ContainerPlan,
+  startMs: number,
+  supervision: Supervision,
+  base?: Snapshot,
+): Promise<Snapshot> {
+  const main = async (world: World): Promise<Snapshot> => {
+    world.wallClock.startMs = startMs;
+    const contents = await initialize(world, plan, base);
+    return { ...contents, durationMs: 1000 * Math.ceil(world.now / nsPerMs / 1000) };
+  };
+  return simulate(0, main, supervision);
 }
 
 const loaded = (snapshot: Snapshot): LoadedSnapshot => ({
@@ -113,42 +145,49 @@ export function checkSnapshotsAgain(search?: string): void {
  * @param imageFolder Given if the runs that use it are to share the files. Their inode numbers then differ between commands.
  */
 export function restoreSnapshot(disk: NativeDisk, plan: ContainerPlan, imageFolder?: string): PreparedData | undefined {
-  const key = runAs(undefined, () => {
-    const simulator = [supervisorExecutable(), manifest.version];
-    const { container, entrypoint, command, preparation } = plan;
-    if (container !== undefined)
-      return initialDataKey(
-        plan,
-        JSON.stringify([container.image.digest, preparation ? [] : [entrypoint, command], simulator]),
-        true,
-      );
-    const image = JSON.stringify(plan.image);
-    if (!installations.has(image))
-      installations.set(
-        image,
-        createHash('sha1')
-          .update(`sim ${fingerprintOf(plan)}`)
-          .digest('hex'),
-      );
-    // A plan need not list its programs, and the simulator decides the order of the command's work.
-    const files = (plan.initialize ?? []).flatMap((word) => [word, findProgram(word) ?? word]).map(statOf);
-    const stamps = files.map((stats) => stats?.isFile() && [stats.size, stats.mtimeMs]);
-    return initialDataKey(plan, JSON.stringify([installations.get(image), stamps, ...simulator]), true);
-  });
-  const snapshot = snapshots.get(key);
-  if (snapshot === undefined) throw new SnapshotMissing(plan, key);
-  const { volumes, owners = [], readSet, isFresh } = snapshot;
-  const prepared = withCommand(snapshot.prepared, plan.preparation?.migrate);
-  if (!isFresh && runAs(undefined, () => readSet.changedPath()) !== undefined) throw new SnapshotMissing(plan, key);
+  const { wallClock } = disk.machine.world;
+  const path = runAs(undefined, () => entryPathOf(plan, `${installationOf(plan)} ${wallClock.startMs}`, true));
+  const snapshot = snapshots.get(path);
+  const isValid = ({ isFresh, readSet }: LoadedSnapshot): boolean =>
+    isFresh || runAs(undefined, () => readSet.changedPath()) === undefined;
+  if (snapshot === undefined || !isValid(snapshot)) throw new SnapshotMissing(plan, path, wallClock.startMs);
   snapshot.isFresh = true;
+  unpackVolumes(disk, plan, snapshot, imageFolder);
+  if (snapshot.volumes.length > 0) wallClock.preparationMs = Math.max(wallClock.preparationMs, snapshot.durationMs);
+  const prepared = withCommand(snapshot.prepared, plan.preparation?.migrate);
+  if (prepared?.origin.migrate === undefined) return prepared;
+  return { ...prepared, origin: { ...prepared.origin, migrateFiles: snapshot.readSet.openedFiles } };
+}
+
+/** Identifies the programs that make a plan's snapshot. Must be called outside the simulation. */
+function installationOf(plan: ContainerPlan): string {
+  const simulator = [supervisorExecutable(), manifest.version];
+  const { container, entrypoint, command, preparation } = plan;
+  if (container !== undefined)
+    return JSON.stringify([container.image.digest, preparation ? [] : [entrypoint, command], simulator]);
+  const image = JSON.stringify(plan.image);
+  if (!installations.has(image)) {
+    const fingerprint = `sim ${fingerprintOf(plan)}`;
+    installations.set(image, createHash('sha1').update(fingerprint).digest('hex'));
+  }
+  // A plan need not list its programs, and the simulator decides the order of the command's work.
+  const files = (plan.initialize ?? []).flatMap((word) => [word, findProgram(word) ?? word]).map(statOf);
+  const stamps = files.map((stats) => stats?.isFile() && [stats.size, stats.mtimeMs]);
+  return JSON.stringify([installations.get(image), stamps, ...simulator]);
+}
+
+function unpackVolumes(
+  disk: NativeDisk,
+  plan: ContainerPlan,
+  { volumes, owners = [] }: Snapshot,
+  imageFolder?: string,
+): void {
   for (const [i, volume] of (plan.volumes ?? []).entries()) {
     const entries = volumes[i];
     if (entries === undefined) continue;
     disk.unpack(volume, entries, imageFolder && runAs(undefined, () => sharedVolumeOf(entries, imageFolder)));
   }
   if (disk.kernel.root instanceof ImageRoot) disk.kernel.root.setOwners(owners);
-  if (prepared?.origin.migrate === undefined) return prepared;
-  return { ...prepared, origin: { ...prepared.origin, migrateFiles: readSet.openedFiles } };
 }
 
 /** The server ends with the simulation. */
@@ -171,11 +210,14 @@ function packVolumes(disk: NativeDisk, { volumes: folders = [] }: ContainerPlan)
   return { volumes, owners: paths.map((path) => [path, root.statusOf(path)!]) };
 }
 
-async function initialize(world: World, plan: ContainerPlan): Promise<Snapshot> {
+async function initialize(
+  world: World,
+  plan: ContainerPlan,
+  base: Snapshot | undefined,
+): Promise<Omit<Snapshot, 'durationMs'>> {
   const recorder = runAs(undefined, () => new ReadRecorder());
   const diskFor = (id: string, address: string, isContainer = false): NativeDisk => {
     const machine = new Machine(world, id, address);
-    machine.clock.bump(-ageMs);
     world.stateOf(linksOf).add(machine, []);
     return new NativeDisk(machine, false, isContainer);
   };
@@ -205,6 +247,7 @@ async function initialize(world: World, plan: ContainerPlan): Promise<Snapshot> 
     (each) => new SimulatedSandbox(disk, each),
     { host: disk.machine.address, ports, isSimulated: true },
     execute,
+    () => base && unpackVolumes(disk, plan, base),
   );
   return {
     ...packVolumes(disk, plan),

@@ -6,7 +6,6 @@ import { nsPerMs } from '../../../../history/time-units.ts';
 import { refuse } from '../../machine/escapes.ts';
 import type { Incarnation } from '../../machine/incarnation.ts';
 import { patch, patchValue, running, type Untyped } from '../../machine/running.ts';
-import { startMs } from '../../machine/wall-clock.ts';
 import { epochMs } from '../../timed/clock.ts';
 
 /** After this many readings in one event, each further one takes a microsecond. */
@@ -23,7 +22,7 @@ export const monotonicNs = (incarnation: Incarnation): number =>
 const uptimeNs = (incarnation: Incarnation): number => monotonicNs(incarnation) - incarnation.startedNs;
 
 const wallMs = (incarnation: Incarnation): number =>
-  startMs - epochMs + incarnation.machine.clock.wallMs(readClock(incarnation));
+  incarnation.machine.world.wallClock.originMs - epochMs + incarnation.machine.clock.wallMs(readClock(incarnation));
 
 const timeOriginOf = (incarnation: Incarnation): number => wallMs(incarnation) - uptimeNs(incarnation) / nsPerMs;
 

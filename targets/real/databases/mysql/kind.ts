@@ -101,12 +101,14 @@ function plan(
   };
   const flags = ['--no-defaults', ...flagsOf({ ...settings, ...place })].map(shellWord).join(' ');
   const serve = `exec ${server} ${flags}`;
+  const key = JSON.stringify([server, settings]);
+  const emptyData = { command: ['sh', '-c', createData(flags, shellWord(folder))], key };
   return {
     image,
     user: unprivilegedUser,
     workingFolder: '/',
-    initialize: ['sh', '-c', `${createData(flags, shellWord(folder))} && ${serve} --innodb-flush-log-at-trx-commit=0`],
-    preparation: preparationOf(database, scratch, JSON.stringify([server, settings]), (started) =>
+    initialize: ['sh', '-c', `${serve} --innodb-flush-log-at-trx-commit=0`],
+    preparation: preparationOf(database, scratch, emptyData, key, (started) =>
       prepareMysql(database, product, started),
     ),
     entrypoint: ['sh', '-c', serve],
