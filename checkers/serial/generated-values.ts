@@ -35,6 +35,10 @@ export const exactRules: DataRules = {
   balances: [],
 };
 
+/** Returns the same object if there are no places, because comparisons are cached by the identity of their rules. */
+export const ignoring = (rules: DataRules, places: readonly string[]): DataRules =>
+  places.length === 0 ? rules : { ...rules, ignored: [...rules.ignored, ...places] };
+
 export interface GeneratedValues {
   /** Whether only some words of each text vary. The other fields then describe words. */
   readonly isByWord: boolean;

@@ -18,6 +18,15 @@ export interface Change {
   readonly isItem?: true;
   /** The time from the start of the requests until the row first expires. */
   readonly lifetimeMs?: number;
+  /** Present if the row stands for a mail, or for a call of an outside service. */
+  readonly sent?: { readonly protocol: 'smtp' } | SentCall;
+}
+
+interface SentCall {
+  readonly protocol: 'http';
+  readonly host: string;
+  /** The start of the response's headers and body. */
+  readonly response: string;
 }
 
 /** `error` is a server error, or the lack of a reply. */
@@ -31,7 +40,7 @@ export interface Reply {
   readonly body?: Json;
   /** The header `Location`, without the application's own origin. */
   readonly location?: string;
-  /** The number of words and fields, such as `error`, with which a page or a body may report a refusal. @internal */
+  /** The number of words and fields, such as `error`, with which a page or a body may report a refusal. It only adds a hint. @internal */
   readonly complaints?: number;
 }
 

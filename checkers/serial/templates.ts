@@ -1,5 +1,6 @@
 /** Replaces the generated parts of a value. Its form only proposes such parts, and the rules decide from the evidence. */
 
+import { timedSignatures } from './allowances/libraries.ts';
 import { type DataRules, type GeneratedValues, isWords, uuidPattern } from './generated-values.ts';
 import type { RunContext } from './outcome.ts';
 import { msOfTime, type Offset, offsetOf, timePattern } from './times.ts';
@@ -16,8 +17,11 @@ export interface Template {
 const sequenceNumber = /73\d{7}(?!\d)/;
 /** Two of these are equal if they are issued within one second, so they cannot be renamed. */
 const jsonWebToken = /(?<![\w-])eyJ[\w-]+\.[\w-]+\.[\w-]*/;
-/** The second and the signature that Django appends to a session. The content before them is still compared. */
-const timedSignature = /:[\da-zA-Z]{6}:[\w-]{43}$/;
+const timedSignature = new RegExp(
+  Object.values(timedSignatures)
+    .map(({ source }) => source)
+    .join('|'),
+);
 
 const token = new RegExp(
   `(${uuidPattern.source})|(${timePattern})|(${sequenceNumber.source})|${jsonWebToken.source}|${timedSignature.source}`,

@@ -14,6 +14,10 @@ const timeOfDay = /(?<!\d)[0-2]?\d:[0-5]\d(?::[0-5]\d(?:\.\d+)?)?(?:\s?[AP]M)?(?
 /** Matches text that may be a time. It has no groups. */
 export const timePattern = [isoTime, compactTime, unixTime, timeOfDay].map(({ source }) => source).join('|');
 
+const wholeTime = new RegExp(`^(?:${timePattern})$`);
+
+export const isTime = (value: unknown): boolean => typeof value !== 'object' && wholeTime.test(String(value));
+
 const dateAndTime = /^(\d{4})\D?(\d\d)\D?(\d\d)\D?(\d\d)\D?(\d\d)(?:[:-]?(\d\d)[.,]?(\d*))?/;
 const wholeUnixTime = new RegExp(`^${unixTime.source}$`);
 

@@ -1,5 +1,6 @@
 /** The generated parts of the reference: commands, nemeses, workloads, services, models, and error codes. */
 
+import { type Allowance, allowances } from '../../checkers/serial/allowances/allowances.ts';
 import { list } from '../../engine/list.ts';
 import { errorCodeMeanings } from '../../harness/diagnostics/bad-input.ts';
 import { gapKinds } from '../../harness/races/gaps.ts';
@@ -7,6 +8,7 @@ import { type FieldSyntax, faultDescriptors, faultWording } from '../../harness/
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import { defaultSpec, nodeIdsOf } from '../../harness/spec/spec.ts';
 import type { Workload } from '../../harness/spec/test-parts.ts';
+import { capitalize } from '../../history/display.ts';
 import { consistencyModels } from '../../history-check/object-workloads.ts';
 import { transactionModelsByName } from '../../history-check/transaction-workloads.ts';
 import { checkableWorkloads } from '../../history-check/workloads.ts';
@@ -18,6 +20,12 @@ import { code, markdownTable } from './markdown.ts';
 const nemeses = (await list('nemeses')).get('nemeses')!;
 
 const codes = (names: readonly string[]): string => names.map(code).join(', ');
+
+function describeAllowance({ difference, evidence, gaps }: Allowance): string {
+  const notice = gaps.length === 0 ? '' : ` (${codes(gaps)})`;
+  const lines = Object.entries(evidence).map(([kind, text]) => `  - ${capitalize(kind)}: ${text}`);
+  return [`- **${difference}**${notice}`, ...lines].join('\n');
+}
 
 const losses = {
   memory: 'its memory',
@@ -96,6 +104,7 @@ const parts: Readonly<Record<string, (registry: Registry) => string>> = {
       ['`--model`', 'meaning', 'aliases'],
       ...transactionModelsByName().map(({ name, summary, aliases }) => [code(name), summary, codes(aliases)]),
     ]),
+  'race-allowances': () => Object.values<Allowance>(allowances).map(describeAllowance).join('\n'),
   'race-gaps': () =>
     markdownTable([
       ['`code`', 'reason', 'remedy'],

@@ -12,9 +12,10 @@ const sourcesIn = (folder: string, ...names: readonly string[]): string[] =>
 const raceVerdicts: Area = {
   sources: [
     ...sourcesIn('checkers/serial', 'compare', 'learning', 'renaming'),
+    ...sourcesIn('checkers/serial/allowances', 'attempt-counters', 'claims', 'job-runs', 'outside-calls', 'sessions'),
     ...sourcesIn('engine/races', 'recheck'),
     ...sourcesIn('explore/races', 'comparison', 'pair-check', 'serial-check', 'serial-runs'),
-    ...sourcesIn('explore/races/jobs', 'bookkeeping', 'job-checks', 'outside-calls'),
+    ...sourcesIn('explore/races/jobs', 'bookkeeping', 'job-checks'),
     ...sourcesIn('harness/races', 'verdict'),
   ],
   tests: ['checkers/serial/', 'engine/races/', 'explore/races/', 'harness/races/'],

@@ -17,7 +17,7 @@ useRecordedTrials({
     'sweep has a finding',
     'after-reply has a finding',
     'command has a finding',
-    'outbox passes, with the gap repeated-call',
+    'outbox passes on two workers',
     'an audit applies while time is skipped',
     'a signed event is delivered again at once, later, and after another',
     'the job of a second delivery runs before the comparison, and a single command never overlaps',
@@ -77,16 +77,16 @@ describe('jobs', () => {
   });
 
   test.each([
-    ['advisory-lock', 'queue-data'],
-    ['outbox', 'repeated-call'],
-    ['locked-report', 'runs-on-each-node'],
-  ])('%s passes, with the gap %s', async (target, code) => {
+    ['advisory-lock', []],
+    ['outbox', ['repeated-call', 'queue-data']],
+    ['locked-report', ['runs-on-each-node']],
+  ])('%s passes on two workers', async (target, codes) => {
     const results = await search(target, 'yes');
     expect(results).toMatchObject({ valid: true, findings: [], counts: { jobsTested: 1, pairsNotTested: 0 } });
     expect(results.pairs.flatMap(({ form, jobs }) => (jobs ? form : []))).toEqual(
       expect.arrayContaining(['twice', 'crash', 'pause']),
     );
-    expect(codesOf(results)).toContain(code);
+    expect(codesOf(results)).toEqual(expect.arrayContaining(codes));
   });
 
   test('a finding of a paused job is shown, accepted, and replayed', async () => {
@@ -138,7 +138,7 @@ describe('webhooks', () => {
 
   test('the job of a second delivery runs before the comparison, and a single command never overlaps', async () => {
     const { findings, pairs } = await search('queued-webhook', 'yes');
-    expect(findings.map(outlineOf)).toEqual(['POST /orders delivered twice: invoices,orders #repeated-webhook']);
+    expect(findings.map(outlineOf)).toEqual(['POST /orders delivered twice: invoices,jobs,orders #repeated-webhook']);
     expect(pairs.map(describePair)).toEqual(['POST /orders delivered twice', 'cron bill with a crash']);
   });
 });

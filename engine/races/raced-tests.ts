@@ -31,7 +31,7 @@ const testMsMax = 3_600_000;
 export function racedTestOf({ spec: given, registry, test }: Prepared): RacedTest {
   const spec = { ...given, opTimeoutMs: testMsMax };
   const { nodeNames: _, roles, ...unnamed } = spec;
-  const { webhooks, cron, stack, databases = {}, standIns = {} } = test.system as ContainerSystem;
+  const { webhooks, notifications, cron, stack, databases = {}, standIns = {} } = test.system as ContainerSystem;
   const withCopies = (nodes: number): TestSpec =>
     (stack === undefined &&
       !roles?.[0]?.hasQuorum &&
@@ -43,6 +43,7 @@ export function racedTestOf({ spec: given, registry, test }: Prepared): RacedTes
   return {
     workerRoles: (roles ?? []).flatMap(({ role, hasClients }) => (hasClients || services.includes(role) ? [] : role)),
     webhooks,
+    notifications,
     cron,
     spec: withCopies(1),
     withTwoCopies: hasCopies ? withCopies(Math.min(2, spec.nodes)) : undefined,

@@ -1,10 +1,9 @@
 /** Runs the orders of one pair, and decides which of their differences from the serial runs are real. */
 
+import { allowances } from '../../checkers/serial/allowances/allowances.ts';
 import { withReplies } from '../../checkers/serial/compare.ts';
-import { changedPlacesOf, sharesDifference } from '../../checkers/serial/differences.ts';
-import { briefTablesOf } from '../../checkers/serial/expiry.ts';
-import { factsOf } from '../../checkers/serial/facts.ts';
-import type { DataRules } from '../../checkers/serial/generated-values.ts';
+import { sharesDifference } from '../../checkers/serial/differences.ts';
+import { type DataRules, ignoring } from '../../checkers/serial/generated-values.ts';
 import { withoutOrder } from '../../checkers/serial/learning.ts';
 import { isAboutData, placesOf, replyTable } from '../../checkers/serial/outcome.ts';
 import type { Cause } from '../../harness/causes/application-trace.ts';
@@ -17,7 +16,7 @@ import { laterFailureOf, type ProbedRun } from './later-failure.ts';
 import type { Pair } from './pairs.ts';
 import { probesOf } from './probes.ts';
 import type { RecordedTest } from './recorded-test.ts';
-import { type Deviation, ignoring, type Question, SerialCheck } from './serial-check.ts';
+import { type Deviation, type Question, SerialCheck } from './serial-check.ts';
 import { hasWorkAfterReply, mayRefuseSignature, type SerialRuns, type Variation } from './serial-runs.ts';
 import { type Boot, type Run, Untestable } from './trials.ts';
 
@@ -74,7 +73,7 @@ export class Comparison {
       this.#test.gaps.add('refused-delivery', [this.#pair.first.name]);
     this.hasShutOut ||= run.wasShutOut;
     if (run.wasLockedOut) this.lockedOutIn.add(order);
-    this.#test.gaps.add('short-lived-keys', briefTablesOf([run]));
+    this.#test.gaps.add('short-lived-keys', allowances.expiringKeys.rule([run]));
     const suspect = await this.#examine(run, order);
     if (this.#scriptOf(order).type !== 'race') return suspect ?? 'passed';
     if (suspect === undefined || !isAboutData(suspect)) await this.#noteHiddenPlaces(run, order);
@@ -208,7 +207,7 @@ export class Comparison {
     if (isLoggedOut(run) && !isLoggedOut(await this.#serial.inOrder([0, 1]))) throw new Untestable('session-lost');
     this.#restart ??= this.#serial.perform({ type: 'restart' }, 'main', { isPatient: true });
     const restart = await this.#restart;
-    this.#startUpPlaces = changedPlacesOf(factsOf([restart], this.#serial.rules)[0]!);
+    this.#startUpPlaces = allowances.restartData.rule(restart, this.#serial.rules);
     this.#test.gaps.add('restart-data', this.#startUpPlaces);
   }
 

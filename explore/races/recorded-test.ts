@@ -1,19 +1,17 @@
 /** Records a test with two seeds, and derives from that which of its values are generated. */
 
-import { backgroundRowsOf } from '../../checkers/serial/background-rows.ts';
+import { allowances } from '../../checkers/serial/allowances/allowances.ts';
 import { type DataRules, exactRules } from '../../checkers/serial/generated-values.ts';
-import { withLearnedValues } from '../../checkers/serial/learning.ts';
 import { ProgramHung } from '../../harness/diagnostics/failures.ts';
 import { SupervisorNeeded } from '../../harness/diagnostics/supervisor-needed.ts';
 import { Gaps } from '../../harness/races/gaps.ts';
 import { describeSource } from '../../harness/races/request-source.ts';
 import type { Background, Recording, Statement } from '../../harness/races/trial.ts';
 import { capitalize, plural, truncate } from '../../history/display.ts';
-import { attemptCountersOf } from './attempt-counters.ts';
 import { noteBlindSpots } from './blind-spots.ts';
 import { noteLostRoutes } from './harvested-routes.ts';
 import type { TestJob } from './jobs/test-jobs.ts';
-import { sessionTablesOf } from './sessions.ts';
+import { withCredentials } from './session-credentials.ts';
 import { mayBeOfJob, type RecordedTwice, recordedTwice, type TestRequest, testRequestsOf } from './test-requests.ts';
 import type { Trials } from './trials.ts';
 
@@ -76,12 +74,11 @@ function rulesOf(
 ): DataRules {
   const { startMs, endMs } = first.requests.at(-1)!.context;
   const given: DataRules = {
-    ...exactRules,
+    ...allowances.ignoredData.rule(exactRules, ignored),
     recentMs: [startMs - seedAgeMsMax, endMs],
     idColumns: first.idColumns,
-    ignored,
   };
-  const learned = withLearnedValues(
+  const learned = allowances.generatedValues.rule(
     given,
     requests.filter(([one, other]) => one.request !== other.request),
     false,
@@ -89,7 +86,10 @@ function rulesOf(
   const ofRequests = requests.flatMap((twice) => twice[0].changes.filter((change) => !mayBeOfJob(change, twice)));
   return {
     ...learned,
-    background: backgroundRowsOf([first.idle?.changes ?? [], second.idle?.changes ?? []], ofRequests),
+    background: allowances.backgroundData.recognize(
+      [first.idle?.changes ?? [], second.idle?.changes ?? []],
+      ofRequests,
+    ),
   };
 }
 
@@ -191,8 +191,8 @@ async function recordWith(trials: Trials, ignored: readonly string[]): Promise<R
     readers: first.readers,
     rules,
     background: first.idle.background,
-    attemptCounters: attemptCountersOf(requests),
-    sessionTables: sessionTablesOf(requests),
+    attemptCounters: allowances.countedAttempts.recognize(requests),
+    sessionTables: allowances.spareSessions.recognize(withCredentials(requests), rules),
     backgroundPlaces: new Set(),
     toleratesMove: new Map(),
     gaps,

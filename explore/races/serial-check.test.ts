@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { expectGap, expectNoGap } from '../../harness/races/testing/expect-gap.ts';
-import { hiddenRefusalNote } from './hidden-refusals.ts';
+import { hiddenRefusalNote } from './declaration-hints.ts';
 import { post, racyDeposit, reply, safeDeposit } from './testing/scripted-application.ts';
 import { outcomeOf, search } from './testing/scripted-search.ts';
 import { add, call, claim, count, insert, read, statement, write } from './testing/scripted-statements.ts';
@@ -32,6 +32,22 @@ describe('a request without an effect', () => {
   test('differs only in its reply if it shows its form again instead of redirecting', async () => {
     const results = await search({ requests: [post('/deposits', () => optimisticDeposit(formAgain, redirect))] });
     expect(outcomeOf(results)).toBe('reply');
+    expect(results.findings[0].details).toContainEqual(hiddenRefusalNote);
+  });
+
+  test.for([
+    [{ motif: 'périmé' }, { id: 1 }, 'reply'],
+    [{ fait: false }, { fait: true }, 'reply'],
+    [{ id: 1, ok: false }, { id: 1, ok: true }, 'state in accounts.value'],
+  ])('and with %j instead of %j gives: %s', async ([conflict, success, outcome]) => {
+    const requests = [post('/deposits', () => optimisticDeposit(reply(200, conflict), reply(200, success)))];
+    expect(outcomeOf(await search({ requests }))).toBe(outcome);
+  });
+
+  test('gets only a hint for words such as "error" in its page', async () => {
+    const requests = [post('/deposits', () => optimisticDeposit({ ...formAgain, complaints: 1 }, formAgain))];
+    const results = await search({ requests });
+    expect(outcomeOf(results)).toBe('state in accounts.value');
     expect(results.findings[0].details).toContainEqual(hiddenRefusalNote);
   });
 
@@ -112,8 +128,9 @@ describe('counted attempts', () => {
 });
 
 describe('sessions', () => {
-  const sessions = 'django_session';
-  const startSession = ({ token }, user = 'ann') => insert(sessions, { session_key: token, session_data: user });
+  const sessions = 'badges';
+  const startSession = ({ token }, user = 'ann') =>
+    insert(sessions, { session_key: token, session_data: user, expire_date: null });
   const searchLogIn = (handle) => search({ requests: [post('/login', handle, { issues: 'reply cookie sessionid' })] });
 
   function* logIn(context) {
@@ -144,7 +161,9 @@ describe('sessions', () => {
 
   test('a spare one is a finding between different requests', async () => {
     function* handle(context) {
-      if ((yield* count(sessions)) === 0) yield* startSession(context);
+      yield* count(sessions);
+      yield* startSession(context);
+      if (context.script === 'race') yield* startSession({ token: [...context.token].reverse().join('') });
     }
     const requests = [post('/login', handle, { issues: 'reply cookie sessionid' }), post('/invitations', handle)];
     const results = await search({ requests });
@@ -165,15 +184,15 @@ describe('sessions', () => {
     expect(outcomeOf(results)).toBe(`state in ${sessions}.session_data`);
   });
 
-  test.for([
-    [200, 'passed'],
-    [403, `state in ${sessions}`],
-  ])('if a serial run gives the second request %i and no session, a spare one gives: %s', async ([status, outcome]) => {
-    const results = await searchLogIn(function* (context) {
-      return (yield* count(sessions)) === 0 ? yield* startSession(context) : reply(status);
-    });
-    expect(outcomeOf(results)).toBe(outcome);
-  });
+  test.for([200, 403])(
+    'a spare one is a finding if a serial run gives the second request %i and none',
+    async (status) => {
+      const results = await searchLogIn(function* (context) {
+        return (yield* count(sessions)) === 0 ? yield* startSession(context) : reply(status);
+      });
+      expect(outcomeOf(results)).toBe(`state in ${sessions}`);
+    },
+  );
 });
 
 describe('webhooks', () => {

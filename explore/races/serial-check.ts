@@ -1,5 +1,6 @@
 /** Checks one run against the serial runs of its pair. A run that equals any of them passes, so the cheapest come first. */
 
+import { allowances } from '../../checkers/serial/allowances/allowances.ts';
 import {
   type Anomaly,
   checkConcurrent,
@@ -7,18 +8,16 @@ import {
   checkRepeated,
   checkRetried,
 } from '../../checkers/serial/compare.ts';
-import { differencesOf } from '../../checkers/serial/differences.ts';
-import type { DataRules } from '../../checkers/serial/generated-values.ts';
-import { type Effects, isAboutData, isWithin, placesOf } from '../../checkers/serial/outcome.ts';
+import { type DataRules, ignoring } from '../../checkers/serial/generated-values.ts';
+import { isAboutData, type Reply } from '../../checkers/serial/outcome.ts';
 import type { RaceFinding, RaceOrder } from '../../harness/races/results.ts';
 import type { Statement } from '../../harness/races/trial.ts';
 import { siteNamesOf } from '../../harness/recording/site-names.ts';
-import { hiddenRefusalNote, withHiddenRefusals } from './hidden-refusals.ts';
+import { hiddenRefusalNote, notificationNotes, withComplaintsRefused } from './declaration-hints.ts';
 import { checkInterruptedJob, checkSecondCopy, withSkippedJob } from './jobs/job-checks.ts';
 import type { Pair } from './pairs.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import type { SerialRuns, Variation } from './serial-runs.ts';
-import { areSpareOrLost, evictsSession, withholdsSession } from './sessions.ts';
 import type { Run } from './trials.ts';
 
 /** A run, and the terms on which it is compared. */
@@ -35,10 +34,6 @@ export interface Deviation extends Anomaly {
   /** Further details for the finding. */
   readonly notes: RaceFinding['details'];
 }
-
-/** Comparisons are cached by the identity of their rules. */
-export const ignoring = (rules: DataRules, places: readonly string[]): DataRules =>
-  places.length === 0 ? rules : { ...rules, ignored: [...rules.ignored, ...places] };
 
 const concernsData = (anomaly: Anomaly | undefined): boolean => anomaly !== undefined && isAboutData(anomaly);
 
@@ -87,33 +82,36 @@ export class SerialCheck {
   async withAllowances(given: Question): Promise<Deviation | undefined> {
     const exact = await this.exactly(given);
     const { form, fault, expectsOnce } = this.#pair;
-    if (!concernsData(exact) || form === 'job' || form === 'lost-response' || fault || expectsOnce)
+    if (exact !== undefined && fault !== undefined)
+      return { ...exact, counted: [], notes: notificationNotes(given.run, exact, fault) };
+    if (!concernsData(exact) || form === 'job' || form === 'lost-response' || expectsOnce)
       return exact && { ...exact, counted: [], notes: [] };
     const skipped = withSkippedJob(this.#pair, given.run);
     if (skipped !== undefined && !concernsData(await this.exactly({ ...given, run: skipped }))) return undefined;
-    const refused = await this.#withHiddenRefusals(given.run);
+    const usual = await this.#usualReplies();
+    const refused = usual && allowances.hiddenRefusals.rule(given.run, usual);
     const counted = await this.#countedAttempts(refused ?? given.run, given.rules);
     this.#test.gaps.add('counted-attempts', counted);
     const question = { ...given, rules: ignoring(given.rules, counted) };
     const anomaly = await this.#allowingSessions(question);
     if (anomaly === undefined) return undefined;
-    if (
-      refused === undefined ||
-      !isAboutData(anomaly) ||
-      concernsData(await this.exactly({ ...question, run: refused }))
-    )
-      return { ...anomaly, counted, notes: [] };
-    return { kind: 'reply', nearest: anomaly.nearest, differences: [], counted, notes: [hiddenRefusalNote] };
+    const explains = async (run: Run | undefined): Promise<boolean> =>
+      run !== undefined && isAboutData(anomaly) && !concernsData(await this.exactly({ ...question, run }));
+    if (await explains(refused))
+      return { kind: 'reply', nearest: anomaly.nearest, differences: [], counted, notes: [hiddenRefusalNote] };
+    const mayBeRefusal = await explains(usual && withComplaintsRefused(given.run, usual));
+    return { ...anomaly, counted, notes: mayBeRefusal ? [hiddenRefusalNote] : [] };
   }
 
-  async #withHiddenRefusals(run: Run): Promise<Run | undefined> {
-    if (this.#pair.form === 'crash') return undefined;
-    const { first, second } = this.#pair;
+  /** Returns the replies that each request gets if it runs first. The retry after a crash has no usual reply. */
+  async #usualReplies(): Promise<readonly (readonly Reply[])[] | undefined> {
+    const { form, first, second } = this.#pair;
+    if (form === 'crash') return undefined;
     const [forward, backward] = [await this.#serial.inOrder([0, 1]), await this.#serial.inOrder([1, 0])];
-    return withHiddenRefusals(run, [
+    return [
       [forward.replies[0]!, first.reply],
       [backward.replies[1]!, second.reply],
-    ]);
+    ];
   }
 
   /** Returns the counters that have counted both requests, although one has failed. */
@@ -121,14 +119,8 @@ export class SerialCheck {
     const { attemptCounters } = this.#test;
     if (attemptCounters.length === 0 || run.replies.every((reply) => reply?.kind === 'ok')) return [];
     const both = await this.#serial.inOrder([0, 1]);
-    const differingIn = (one: Run, other: Run): readonly string[] => {
-      const places = placesOf(differencesOf(one, other, rules));
-      return attemptCounters.filter((counter) => places.some((place) => isWithin(place, counter)));
-    };
-    // A key that only marks the request as done, such as an idempotency key, is the same after one request as after two.
     const fewer = this.#pair.form === 'pair' ? { ...both, changes: [] } : await this.#serial.inOrder([0]);
-    const wrong = differingIn(run, both);
-    return differingIn(both, fewer).filter((counter) => !wrong.includes(counter));
+    return allowances.countedAttempts.rule(attemptCounters, { run, both, fewer }, rules);
   }
 
   /** Between different requests, a spare session may be one that the other should have ended. */
@@ -136,25 +128,20 @@ export class SerialCheck {
     const anomaly = await this.exactly(question);
     const { sessionTables, gaps } = this.#test;
     const { form, first, second } = this.#pair;
-    if (
-      !concernsData(anomaly) ||
-      sessionTables.length === 0 ||
-      first.name !== second.name ||
-      /refresh/i.test(first.name)
-    )
-      return anomaly;
-    const both = await this.#serial.inOrder([0, 1]);
-    const isHarmlessBeside = (serial: Effects): boolean =>
-      differencesOf(question.run, serial, question.rules)
-        .filter(({ table }) => sessionTables.includes(table))
-        .every(areSpareOrLost);
-    if (![both, anomaly!.nearest].some(isHarmlessBeside)) return anomaly;
-    const limitsSessions =
-      form !== 'crash' &&
-      (withholdsSession(both, sessionTables) || evictsSession(both, await this.#serial.inOrder([0]), sessionTables));
-    if (limitsSessions) return anomaly;
+    if (!concernsData(anomaly) || sessionTables.length === 0 || first.name !== second.name) return anomaly;
     const rest = await this.exactly({ ...question, rules: ignoring(question.rules, sessionTables) });
     if (concernsData(rest)) return anomaly;
+    const twice = await this.#serial.inOrder([0, 1]);
+    const ofSecond = twice.statements.filter((each) => each.during === 1 && !each.isAfterReply && !each.isFromWorker);
+    const runs = {
+      run: question.run,
+      isInterrupted: form === 'crash',
+      nearest: anomaly!.nearest,
+      twice,
+      usedBySecond: ofSecond.flatMap(({ reads, writes }) => [...reads, ...writes]),
+      once: await this.#serial.inOrder([0]),
+    };
+    if (!allowances.spareSessions.rule(sessionTables, runs, question.rules)) return anomaly;
     gaps.add('spare-sessions', sessionTables);
     return rest;
   }
@@ -179,8 +166,9 @@ export class SerialCheck {
 
   #compare(run: Run, serial: readonly Run[], rules: DataRules): Anomaly | undefined {
     const { form, first, fault, expectsOnce } = this.#pair;
-    const { gaps } = this.#test;
-    if (fault !== undefined) return checkInterruptedJob(this.#pair, run, serial, rules, gaps);
+    const { gaps, trials } = this.#test;
+    const { notifications } = trials.test;
+    if (fault !== undefined) return checkInterruptedJob(this.#pair, run, serial, { rules, gaps, notifications });
     if (expectsOnce && first.job) return checkSecondCopy(this.#pair, run, serial[0]!, rules, gaps);
     if (expectsOnce) return checkOnce(run, serial, rules);
     return (form === 'crash' ? checkRetried : checkConcurrent)(run, serial, rules);

@@ -1,13 +1,12 @@
 /** Runs the experiments of two requests. Each serial order is run once, and only when a comparison needs it. */
 
 import { getOrInsert } from '../../checkers/group-by.ts';
+import { allowances } from '../../checkers/serial/allowances/allowances.ts';
 import { includesRow } from '../../checkers/serial/background-rows.ts';
-import { balancesOf } from '../../checkers/serial/balances.ts';
 import { withReplies } from '../../checkers/serial/compare.ts';
 import { differencesOf } from '../../checkers/serial/differences.ts';
-import { type DataRules, matcherOf } from '../../checkers/serial/generated-values.ts';
-import { withLearnedValues } from '../../checkers/serial/learning.ts';
-import { type Outcome, placesOf, type Reply, replyTable } from '../../checkers/serial/outcome.ts';
+import { type DataRules, ignoring, matcherOf } from '../../checkers/serial/generated-values.ts';
+import { type Outcome, placesOf, type Reply } from '../../checkers/serial/outcome.ts';
 import { overlaps, resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
 import { writtenTablesOf } from '../../harness/races/statement-interior.ts';
 import type { Experiment, Script, SerialScript, Statement } from '../../harness/races/trial.ts';
@@ -181,7 +180,7 @@ export class SerialRuns {
 
   async #chooseApproach(): Promise<void> {
     const { form, first, second, replay, setUps } = this.#pair;
-    this.#rules = withLearnedValues(this.#rules, [first.replies, second.replies], false);
+    this.#rules = allowances.generatedValues.rule(this.#rules, [first.replies, second.replies], false);
     let deviation: string | undefined;
     for (const setUp of setUps) {
       deviation = await this.#tryApproach({ setUp, second: replay });
@@ -273,14 +272,11 @@ export class SerialRuns {
     );
   }
 
-  /** A rare job may fall into only one of two equal runs. Its table is one that no request of the test has written. */
   #noteBackground(one: Run, other: Run): void {
     const { writes } = resourcesOf([...this.#test.requests, this.#pair.first, this.#pair.second]);
-    for (const { table } of differencesOf(one, other, this.rules)) {
-      if (overlaps([table], writes)) continue;
-      this.#rules = { ...this.#rules, ignored: [...this.#rules.ignored, table] };
-      this.#test.backgroundPlaces.add(table);
-    }
+    const tables = allowances.backgroundData.rule(one, other, this.rules, (table) => overlaps([table], writes));
+    this.#rules = ignoring(this.#rules, tables);
+    for (const table of tables) this.#test.backgroundPlaces.add(table);
   }
 
   #repetitionOf(origin: SerialRun): Promise<Run> {
@@ -297,8 +293,9 @@ export class SerialRuns {
     if (!isMoved && !this.#takeSameCourse(run, again)) again = await repeat('none');
     if (!hasSameReplyKinds(run, again)) return again;
     const runs = [withReplies(run), withReplies(again)] as const;
-    const learned = withLearnedValues(this.#rules, [runs], true);
-    this.#rules = learned.balances.length > 0 ? learned : { ...learned, balances: balancesOf(runs, learned) };
+    const learned = allowances.generatedValues.rule(this.#rules, [runs], true);
+    this.#rules =
+      learned.balances.length > 0 ? learned : { ...learned, balances: allowances.randomTotals.rule(runs, learned) };
     noteBlindSpots(this.#test.gaps, this.#rules);
     return again;
   }
@@ -317,11 +314,9 @@ export class SerialRuns {
           'runs-differ',
           `the serial runs do not repeat: they differ in ${displayList(places.slice(0, placesShownMax))}`,
         );
-      const inReplies = differencesOf(withReplies(again), withReplies(once), this.rules).filter(
-        ({ table }) => table === replyTable,
-      );
+      const inReplies = allowances.varyingReplies.rule(again, once, this.rules);
       if (inReplies.length === 0) continue;
-      this.#rules = { ...this.#rules, ignored: [...this.#rules.ignored, ...placesOf(inReplies)] };
+      this.#rules = ignoring(this.#rules, inReplies);
       this.#test.gaps.add('varying-replies', [first.name, second.name]);
     }
   }

@@ -5,26 +5,20 @@ import { resourcesOf } from '../../harness/races/access.ts';
 import type { RaceForm } from '../../harness/races/results.ts';
 import type { RaceSymptom } from '../../harness/races/symptoms.ts';
 import type { Suspect } from './comparison.ts';
-
-const historyWord = /^(?:(?:audit|change)?logs?|logentry|audits?|history|histories|journals|activity|activities)$/;
-
-const sessionTable = /^(?:(?:django|flask|spring|http|user)_)?sessions?$/i;
-
-const isHistory = (table: string): boolean =>
-  table.split(/[^a-zA-Z]|(?<=[a-z])(?=[A-Z])/).some((word) => historyWord.test(word.toLowerCase()));
+import { isNamedLikeBookkeeping, isNamedLikeHistory, isNamedLikeSessions } from './suggestive-names.ts';
 
 const successesOf = ({ replies }: Outcome): number => replies.filter((reply) => reply?.kind === 'ok').length;
 
 const hasRefusal = ({ replies }: Outcome): boolean => replies.some((reply) => reply?.kind === 'refused');
 
 const isContentOfSession = ({ table, inserted }: TableDifference): boolean =>
-  sessionTable.test(table) && inserted.actual === inserted.serial;
+  isNamedLikeSessions(table) && inserted.actual === inserted.serial;
 
 const hasRepeatedRows = ({ inserted }: TableDifference): boolean =>
   inserted.actual > inserted.serial && inserted.serial > 0;
 
 function isDeletion({ changes }: Outcome, name: string): boolean {
-  const ofData = changes.filter(({ table }) => !isHistory(table));
+  const ofData = changes.filter(({ table }) => !isNamedLikeHistory(table));
   // A DELETE may only mark its row. A request that consumes a token also deletes one, but does more.
   return name.startsWith('DELETE ') || (ofData.length > 0 && ofData.every(({ after }) => after === undefined));
 }
@@ -40,10 +34,12 @@ export function symptomOf(form: RaceForm, firstName: string, suspect: Suspect): 
 
   const services = resourcesOf(run.statements.filter(({ protocol }) => protocol === 'http')).writes;
   if (differences.some((each) => hasRepeatedRows(each) && services.includes(each.table))) return 'repeated-effect';
-  const ofData = differences.filter(({ table }) => !isHistory(table));
+  const ofData = differences.filter(({ table }) => !isNamedLikeHistory(table));
   if (ofData.length === 0 && deletesTwice) return 'double-deletion';
   const missesRefusal = kind === 'state' && hasRefusal(nearest) && successesOf(run) > successesOf(nearest);
   if (ofData.length === 0 && !missesRefusal) return 'history';
+  const isBookkeeping = !missesRefusal && ofData.every(isNamedLikeBookkeeping);
+  if (isBookkeeping && cause?.pattern !== 'lost-update') return 'bookkeeping';
   const isRepetition = run.interruption !== undefined || form === 'webhook' || form === 'late-webhook';
   if (isRepetition && ofData.some(hasRepeatedRows)) return 'duplicate';
   if (form === 'pause') return 'other-data';

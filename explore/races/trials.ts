@@ -23,6 +23,7 @@ export interface RacedTest {
   /** The roles that have no clients, and are neither databases nor stand-ins. */
   readonly workerRoles?: readonly string[];
   readonly webhooks?: ContainerSystem['webhooks'];
+  readonly notifications?: ContainerSystem['notifications'];
   readonly cron?: ContainerSystem['cron'];
 }
 

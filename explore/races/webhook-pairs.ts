@@ -1,17 +1,24 @@
 /** Chooses the repetitions of the requests that a target marks as webhooks. */
 
+import { matchesRoute } from '../../checkers/serial/routes.ts';
 import { conflicts } from '../../harness/races/access.ts';
-import { matchesWebhook } from '../../harness/races/webhooks.ts';
 import { followersOf } from './followers.ts';
-import { ownQueuesOf } from './jobs/bookkeeping.ts';
+import { polledTablesOf, type TestJob } from './jobs/test-jobs.ts';
 import type { Pair } from './pairs.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import type { TestRequest } from './test-requests.ts';
 
-/** The queue is not compared, so a job that a second delivery has enqueued must run. */
+/** Whether a tick polls a table into which its trigger inserts, and does its work elsewhere. A clean-up could remove a duplicate. */
+function consumesQueue(tick: TestJob): boolean {
+  const polled = polledTablesOf(tick);
+  const isEnqueued = tick.job.trigger.changes.some(({ table, before }) => !before && polled.includes(table));
+  return isEnqueued && tick.changes.some(({ table, after }) => after && !polled.includes(table));
+}
+
+/** A job that a second delivery has enqueued must run, because it may well do nothing. */
 function pendingWorkOf({ signature }: TestRequest, { jobs }: RecordedTest): Pair['pendingWork'] {
   const own = jobs.filter(
-    (each) => each.job.trigger.signature === signature && (each.job.kind !== 'tick' || ownQueuesOf(each).length > 0),
+    (each) => each.job.trigger.signature === signature && (each.job.kind !== 'tick' || consumesQueue(each)),
   );
   if (own.length === 0) return undefined;
   return own.some(({ job }) => job.isDistant) ? 'day' : 'minutes';
@@ -33,7 +40,7 @@ export function withWebhooks(pairs: readonly Pair[], test: RecordedTest, keepsAl
   const { webhooks = [] } = test.trials.test;
   return pairs.flatMap((pair): readonly Pair[] => {
     const { form, first } = pair;
-    if (form !== 'twice' || !webhooks.some((route) => matchesWebhook(route, first.request))) return [pair];
+    if (form !== 'twice' || !webhooks.some((route) => matchesRoute(route, first.request))) return [pair];
     const repetitions: readonly Pair[] = [
       { ...pair, form: 'webhook', expectsOnce: true },
       ...lateDeliveriesOf(first, test, keepsAll),
@@ -46,5 +53,5 @@ export function withWebhooks(pairs: readonly Pair[], test: RecordedTest, keepsAl
 export function unusedWebhooksOf(tests: readonly RecordedTest[]): readonly string[] {
   const writing = tests.flatMap(({ requests }) => requests).filter(({ isWriting }) => isWriting);
   const { webhooks = [] } = tests[0]?.trials.test ?? {};
-  return webhooks.filter((route) => !writing.some(({ request }) => matchesWebhook(route, request)));
+  return webhooks.filter((route) => !writing.some(({ request }) => matchesRoute(route, request)));
 }

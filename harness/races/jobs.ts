@@ -97,7 +97,8 @@ export interface JobInterruption {
 /** The longest time for which a job is followed. */
 export const jobMsMax = 600_000;
 
-const lock = /\bfor\s+(?:no\s+)?(?:key\s+)?(?:update|share)\b|\block\b|advisory|get_lock/i;
+const lock =
+  /\bfor\s+(?:no\s+)?(?:key\s+)?(?:update|share)\b|(?:^|;)\s*lock\s|\block\s+in\s+share\b|\b(?:pg_\w*advisory\w*|get_lock)\W?\(/i;
 const catalog = /\b(?:pg_(?:catalog|type|attribute|class|index|namespace)|information_schema)\b|^show /i;
 
 export const takesLock = (sql: string): boolean => lock.test(sql);

@@ -11,6 +11,7 @@ export type RaceSymptom =
   | 'other-data'
   | 'half-done'
   | 'session'
+  | 'bookkeeping'
   | 'history'
   | 'double-deletion'
   | 'replies'
@@ -36,6 +37,7 @@ export const symptoms: Readonly<Record<RaceSymptom, Symptom>> = {
   'other-data': { title: 'Other data differs', weight: 'open' },
   'half-done': { title: 'A crash leaves work half done', weight: 'open' },
   session: { title: 'Only the content of a session differs', weight: 'minor' },
+  bookkeeping: { title: 'Only data that is named like bookkeeping differs', weight: 'minor' },
   history: { title: 'Only a history or a log differs', weight: 'minor' },
   'double-deletion': { title: 'The same rows are deleted twice', weight: 'minor' },
   replies: { title: 'Only the replies differ', weight: 'minor' },

@@ -4,6 +4,7 @@
  * never stored or shown.
  */
 
+import type { ColumnUse } from '../../checkers/serial/allowances/claims.ts';
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import type { Change, Outcome, Reply, RunContext } from '../../checkers/serial/outcome.ts';
 import type { ApplicationStep } from '../causes/application-trace.ts';
@@ -175,6 +176,8 @@ export interface Statement extends Access {
   readonly isOfJob?: true;
   /** Present if it only serves the bookkeeping of a well-known queue. */
   readonly queue?: QueueUse | undefined;
+  /** Present for SQL statements while background work is watched. */
+  readonly columns?: ColumnUse | undefined;
   /** Present for the SQL statements of a serial run that may write. */
   readonly interior?: StatementInterior;
   /** Present for the SQL statements of a simulated serial run, unless several were in flight on the connection. */

@@ -20,6 +20,9 @@ test('a target may have webhooks and cron commands', () => {
 test.each([
   [{ webhooks: '/hooks' }, 'has invalid webhooks: expected an array'],
   [{ webhooks: ['hooks'] }, 'has an invalid entry in webhooks'],
+  [{ notifications: 'a.example' }, 'has invalid notifications: expected an array'],
+  [{ notifications: ['https://a.example/send'] }, 'expected a host without a scheme'],
+  [{ notifications: ['POST a.example/send'] }, 'names a.example in notifications, but has no stand-in'],
   [{ cron: [command] }, 'has an invalid cron field'],
   [{ cron: { Sweep: { command } } }, 'invalid cron command name'],
   [{ cron: { sweep: null } }, 'has an invalid cron command sweep'],

@@ -1,9 +1,10 @@
-/** Validates a target's `webhooks` and `cron`, and names the nodes of cron commands. */
+/** Validates a target's `webhooks`, `notifications`, and `cron`, and names the nodes of cron commands. */
 
 import { asJson, checkFieldNames, checkName, type DefinitionError } from '../diagnostics/definition-checks.ts';
 import type { ContainerSystem } from './container-system.ts';
 
 const routePattern = /^(?:[A-Z]+ )?\/[^\s?#]*$/;
+const callPattern = /^(?:[A-Z]+ )?([a-z\d.-]+)(?:\/[^\s?#]*)?$/;
 
 const isRecord = (value: unknown): boolean => typeof value === 'object' && value !== null && !Array.isArray(value);
 
@@ -19,6 +20,20 @@ export function checkWebhooks({ webhooks = [] }: ContainerSystem, invalid: Defin
   for (const route of webhooks) {
     if (typeof route !== 'string' || !routePattern.test(route))
       throw invalid(`has an invalid entry in webhooks: expected ${expected}, got ${asJson(route)}`);
+  }
+}
+
+export function checkNotifications(system: ContainerSystem, invalid: DefinitionError): void {
+  const { notifications = [], standIns } = system;
+  const expected = "a host without a scheme, such as 'api.example.com' or 'POST api.example.com/v1/messages'";
+  if (!Array.isArray(notifications))
+    throw invalid(`has invalid notifications: expected an array, got ${asJson(notifications)}`);
+  for (const call of notifications) {
+    const host = typeof call === 'string' ? callPattern.exec(call)?.[1] : undefined;
+    if (host === undefined)
+      throw invalid(`has an invalid entry in notifications: expected ${expected}, got ${asJson(call)}`);
+    if (!Object.hasOwn(standIns ?? {}, host))
+      throw invalid(`names ${host} in notifications, but has no stand-in for it: add one to standIns`);
   }
 }
 

@@ -490,6 +490,11 @@ export interface ContainerSystem extends ThirdPartySystem {
    * In the path, `:name` matches one segment, and `*` matches any text.
    */
   readonly webhooks?: readonly string[];
+  /**
+   * For `races`: the calls of stand-ins that only notify someone, such as `POST api.example.com/v1/messages`. An interrupted job may
+   * repeat or lose one, as it may a mail. The method and the path are optional, and the path is matched as in `webhooks`.
+   */
+  readonly notifications?: readonly string[];
   /** For `races`: the commands that cron would run, by name. They run only in the simulator, when the search starts them. */
   readonly cron?: Readonly<Record<string, CronCommand>>;
   /**

@@ -33,7 +33,7 @@ export interface StackSettings {
 export interface StackDefinition
   extends StackSettings,
     Partial<Omit<ThirdPartySystem, 'name'>>,
-    Pick<ContainerSystem, 'standIns' | 'webhooks' | 'isRefusal'> {
+    Pick<ContainerSystem, 'standIns' | 'webhooks' | 'notifications' | 'isRefusal'> {
   /** The target's name. */
   readonly name: string;
 }
@@ -56,6 +56,7 @@ const stackFields: Fields<StackDefinition> = {
   allowNetwork: true,
   standIns: true,
   webhooks: true,
+  notifications: true,
   isRefusal: true,
 };
 

@@ -40,6 +40,8 @@ export interface Mail {
 export interface StandInState {
   readonly host: string;
   readonly calls: StandInCall[];
+  /** The start of the headers and the body with which each call was answered. */
+  readonly responses: Map<StandInCall, string>;
   readonly mail: Mail[];
   /** The status with which it refuses all requests, while that fault is active. */
   refusal?: number | undefined;

@@ -6,6 +6,7 @@ import { ownStatementTag } from '../../harness/races/own-statements.ts';
 import { type QueueUse, queueUseOf } from '../../harness/races/queues.ts';
 import type { Statement } from '../../harness/races/trial.ts';
 import { scenarioSender } from '../../harness/scenarios/hold.ts';
+import { columnUseOf } from '../../harness/statements/column-use.ts';
 import type { SqlRequest } from '../../harness/statements/decoded-request.ts';
 import { isSqlProtocol, protocolOfUrl } from '../../harness/systems/databases.ts';
 import { roleOf } from '../../harness/systems/roles.ts';
@@ -113,6 +114,13 @@ export class StatementWatch {
     return use;
   }
 
+  #columnsOf({ decoded, from }: GatedRequest): Statement['columns'] {
+    const { watchesIdle, experiment } = this.#setting.trial;
+    const isWatched = watchesIdle || experiment?.script.type === 'watch';
+    const mayBeOfJob = this.#isAfterReply || this.calls.isWorker(from);
+    return isWatched && mayBeOfJob && decoded && 'sql' in decoded ? columnUseOf(decoded.sql) : undefined;
+  }
+
   #receive(gated: GatedRequest): void {
     const { from, to, text, connection, decoded } = gated;
     const role = this.roleOf(to) || to;
@@ -126,6 +134,7 @@ export class StatementWatch {
       return {
         ...access,
         queue: this.#queueOf(gated, access),
+        columns: this.#columnsOf(gated),
         from,
         protocol,
         isFromWorker: this.calls.isWorker(from),

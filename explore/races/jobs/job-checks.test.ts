@@ -6,7 +6,7 @@ import { runContext } from '../testing/scripted-cluster.ts';
 import { statement } from '../testing/scripted-statements.ts';
 import { checkInterruptedJob, checkSecondCopy, withSkippedJob } from './job-checks.ts';
 
-const mailTo = (to) => ({ table: 'inbox', after: { to, subject: 'Hello' } });
+const mailTo = (to) => ({ table: 'inbox', after: { to, subject: 'Hello' }, sent: { protocol: 'smtp' } });
 const [ann, bob] = [mailTo('ann'), mailTo('bob')];
 const newRow = { table: 'parcels', after: { item: 'book' } };
 const update = (before, after) => ({ table: 'orders', before, after });
@@ -24,7 +24,7 @@ describe('an interrupted job', () => {
     const gaps = new Gaps();
     const run = { ...runWith(actual), interruption: { unrecordedCalls, hasCommitted } };
     const pair = { first: { name: 'job ship' }, fault };
-    return summaryOf(checkInterruptedJob(pair, run, serials.map(runWith), exactRules, gaps), gaps);
+    return summaryOf(checkInterruptedJob(pair, run, serials.map(runWith), { rules: exactRules, gaps }), gaps);
   }
 
   test('may equal any serial run, and the first names its difference', () => {
@@ -72,12 +72,13 @@ describe('an interrupted job', () => {
 
   test('may store a later date in a new row or an empty column', () => {
     const inserted = (day) => ({ table: 'orders', after: { day } });
-    expect(check([dated(tuesday)], [[dated(monday)]])).toEqual([]);
-    expect(check([inserted(tuesday)], [[inserted(monday)]])).toEqual([]);
+    expect(check([dated(tuesday)], [[dated(monday)]])).toEqual(['generated-values']);
+    expect(check([inserted(tuesday)], [[inserted(monday)]])).toEqual(['generated-values']);
   });
 
   test.for([
     ['advance a date twice', dated(tuesday, '2026-01-04'), dated(monday, '2026-01-04')],
+    ['store a date beyond its recovery', dated('2026-02-05'), dated(monday)],
     ['store text before a date', dated(`by ${tuesday}`), dated(monday)],
     ['store text after a date', dated(`${tuesday} again`), dated(monday)],
     ['store a date in place of text', dated(tuesday), dated('never')],
@@ -121,6 +122,7 @@ describe('a second copy of a scheduled job', () => {
     ['reads a key', 'state in inbox', [statement('select', 'cache a', { protocol: 'redis' })]],
     ['writes a key', 'runs-on-each-node', [statement('update', 'cache a', { protocol: 'redis' })]],
     ['locks rows', 'runs-on-each-node', [{ ...select, site: 'SELECT * FROM users FOR UPDATE' }]],
+    ['reads a column named lock', 'state in inbox', [{ ...select, site: 'SELECT lock FROM advisory' }]],
     ['uses no database', 'runs-on-each-node', []],
   ])('that %s and repeats a mail gives: %s', ([, expected, statements]) => {
     expect(check([ann, ann], [ann], [...statements, send])).toEqual([expected]);

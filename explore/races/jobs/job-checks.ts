@@ -1,25 +1,28 @@
 /** The comparisons that only pairs with a job need. */
 
+import { allowances } from '../../../checkers/serial/allowances/allowances.ts';
+import type { JobCourse } from '../../../checkers/serial/allowances/job-runs.ts';
+import type { InterruptedJob } from '../../../checkers/serial/allowances/outside-calls.ts';
 import type { Anomaly } from '../../../checkers/serial/compare.ts';
 import { differencesOf } from '../../../checkers/serial/differences.ts';
 import type { DataRules } from '../../../checkers/serial/generated-values.ts';
-import type { Reply, RowDifference, TableDifference } from '../../../checkers/serial/outcome.ts';
+import { type Effects, placesOf, type Reply } from '../../../checkers/serial/outcome.ts';
 import { overlaps } from '../../../harness/races/access.ts';
 import type { Gaps } from '../../../harness/races/gaps.ts';
-import { mayBeginJob, takesLock } from '../../../harness/races/jobs.ts';
+import { type JobFault, mayBeginJob, takesLock } from '../../../harness/races/jobs.ts';
 import { isSqlProtocol } from '../../../harness/systems/databases.ts';
 import type { Pair } from '../pairs.ts';
 import type { TestRequest } from '../test-requests.ts';
 import type { Run } from '../trials.ts';
-import { isMessageOrPayment, unavoidableCallsIn } from './outside-calls.ts';
 
-/** A job that is repeated on the next day may store that day's date. */
-function withoutLaterDates(differences: readonly TableDifference[]): readonly TableDifference[] {
-  const isDate = (value: unknown): boolean => /^\d{4}-\d\d-\d\d$/.test(String(value));
-  const isLater = ({ columns, before, actual, serial }: RowDifference): boolean =>
-    columns.length > 0 &&
-    columns.every((column) => isDate(actual?.[column]) && isDate(serial?.[column]) && !isDate(before?.[column]));
-  return differences.filter(({ rows }) => !rows.every(isLater));
+interface Terms {
+  readonly rules: DataRules;
+  readonly gaps: Gaps;
+  readonly notifications?: readonly string[] | undefined;
+}
+
+export function interruptedJobOf(run: Run, serial: Effects, fault: JobFault): InterruptedJob {
+  return { ...run.interruption!, run, serial, wasPaused: fault === 'pause' };
 }
 
 /** The first serial run, in which the job ends before the fault, names the difference. */
@@ -27,12 +30,14 @@ export function checkInterruptedJob(
   { first, fault }: Pair,
   run: Run,
   serial: readonly Run[],
-  rules: DataRules,
-  gaps: Gaps,
+  { rules, gaps, notifications = [] }: Terms,
 ): Anomaly | undefined {
   const anomalies = serial.map((nearest): Anomaly => {
-    const differences = withoutLaterDates(differencesOf(run, nearest, rules));
-    const calls = unavoidableCallsIn(differences, fault!, run.interruption!);
+    const all = differencesOf(run, nearest, rules);
+    const dates = allowances.laterDates.rule(all, run);
+    gaps.add('generated-values', placesOf(dates), 'a job stores another date here if it is repeated on the next day');
+    const differences = all.filter((each) => !dates.includes(each));
+    const calls = allowances.notifications.rule(differences, interruptedJobOf(run, nearest, fault!), notifications);
     if (calls !== undefined)
       gaps.add(
         calls.code,
@@ -43,10 +48,7 @@ export function checkInterruptedJob(
   return anomalies.some(({ differences }) => differences.length === 0) ? undefined : anomalies[0];
 }
 
-/**
- * Compares a scheduled job's runs on two nodes with one run. The second may rightly have taken further rows, so only the same
- * message or payment again is a finding.
- */
+/** Compares a scheduled job's runs on two nodes with one run. */
 export function checkSecondCopy(
   { first }: Pair,
   run: Run,
@@ -55,20 +57,13 @@ export function checkSecondCopy(
   gaps: Gaps,
 ): Anomaly | undefined {
   const differences = differencesOf(run, once, rules);
-  const copiesOf = (row: RowDifference['actual']): number =>
-    run.changes.filter(({ after }) => JSON.stringify(after) === JSON.stringify(row)).length;
-  const repeatsCall = differences.some(({ table, rows }) =>
-    rows.some(({ actual }) => isMessageOrPayment(table, actual) && copiesOf(actual) > 1),
-  );
-  const isDoubled = differences.every(
-    ({ inserted, rows }) => inserted.actual === 2 * inserted.serial && rows.every(({ before }) => before === null),
-  );
   // Any write of a key may take a lock.
-  const hasLock = first.statements.some(
+  const mayTakeLock = first.statements.some(
     ({ site, protocol, commits }) => takesLock(site) || (commits && protocol !== 'http' && !isSqlProtocol(protocol)),
   );
-  const readsData = first.statements.some(({ protocol }) => protocol !== 'http');
-  if (repeatsCall && isDoubled && readsData && !hasLock) return { kind: 'state', nearest: once, differences };
+  const usesDatabase = first.statements.some(({ protocol }) => protocol !== 'http');
+  if (!allowances.runsOnEachNode.rule(differences, run, { usesDatabase, mayTakeLock }))
+    return { kind: 'state', nearest: once, differences };
   gaps.add(
     'runs-on-each-node',
     differences.map(({ table }) => `${first.name} (${table})`),
@@ -76,21 +71,24 @@ export function checkSecondCopy(
   return undefined;
 }
 
-/** Whether a periodic job has ended early without its work, as one does that finds a lock taken, or loses a deadlock. */
-function hasSkipped({ job, statements, changes }: TestRequest, index: number, run: Run): boolean {
+function courseOf({ job, statements, changes }: TestRequest, index: number, run: Run): JobCourse {
   const own = run.statements.filter(({ isOfJob, during }) => isOfJob && during === index);
   const sent = own.filter(mayBeginJob);
-  const hasGivenUp = own.some(({ writes }) => writes.length > 0) && !own.some(({ commits }) => commits);
-  if (job?.isPerpetual && hasGivenUp) return true;
   const lasting = changes.flatMap(({ table, expires }) => (expires ? [] : table));
-  // The first statement may be the attempt to take the lock.
-  const hasWritten = sent.slice(1).some(({ writes, verb }) => verb !== 'commit' && overlaps(writes, lasting));
-  return job?.isPeriodic === true && !hasWritten && sent.length < statements.filter(mayBeginJob).length;
+  return {
+    isPeriodic: job?.isPeriodic === true,
+    isPerpetual: job?.isPerpetual === true,
+    hasGivenUp: own.some(({ writes }) => writes.length > 0) && !own.some(({ commits }) => commits),
+    hasWritten: sent.slice(1).some(({ writes, verb }) => verb !== 'commit' && overlaps(writes, lasting)),
+    hasEndedEarly: sent.length < statements.filter(mayBeginJob).length,
+  };
 }
 
-/** Returns the run with one such job as a refusal, or undefined if it has none. */
+/** Returns the run with a refusal for the job that has skipped its work, or undefined unless exactly one has. */
 export function withSkippedJob({ first, second }: Pair, run: Run): Run | undefined {
-  const skipped = [first, second].flatMap((each, index) => (each.job && hasSkipped(each, index, run) ? index : []));
+  const skipped = [first, second].flatMap((each, index) =>
+    each.job && allowances.skippedRuns.rule(courseOf(each, index, run)) ? index : [],
+  );
   const refusal: Reply = { kind: 'refused' };
   return skipped.length === 1 && (second.job || first.job!.isPerpetual)
     ? { ...run, replies: run.replies.with(skipped[0]!, refusal) }

@@ -2,17 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { expectGap, expectNoGap } from '../../../harness/races/testing/expect-gap.ts';
 import { post, racyDeposit, reply, safeDeposit } from '../testing/scripted-application.ts';
 import { outcomeOf, search } from '../testing/scripted-search.ts';
-import {
-  add,
-  claim,
-  count,
-  enqueue,
-  insert,
-  read,
-  sendMail,
-  statement,
-  write,
-} from '../testing/scripted-statements.ts';
+import { add, claim, count, enqueue, insert, read, sendMail, write } from '../testing/scripted-statements.ts';
 
 /** Returns a request that enqueues the task `ship`. */
 const order = (handle, { library, ...job } = {}) =>
@@ -215,19 +205,6 @@ describe('faults', () => {
     expectNoGap('other-jobs-data', shared);
     expect(outcomeOf(shared, 'crash')).toBe('crash in parcels.value');
   });
-});
-
-test("a task's first write can be its claim only if other writes follow", async () => {
-  function* countAttempt() {
-    const { database } = yield statement('insert', 'shipments');
-    database.insert('shipments', { attempts: 1 });
-  }
-  function* claimAndShip() {
-    yield* countAttempt();
-    yield* markShipped();
-  }
-  expectGap('queue-data', await search({ requests: [order(claimAndShip)] }), 'Celery', 'shipments.attempts');
-  expectGap('queue-data', await search({ requests: [order(countAttempt)] }), 'Celery');
 });
 
 test('a task may be enqueued twice only if its effects are compared instead', async () => {

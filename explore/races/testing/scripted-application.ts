@@ -50,7 +50,7 @@ export interface ScriptedRequest {
   readonly harvested?: Pick<HarvestedRequest, 'test' | 'status' | 'writes'>;
 }
 
-export interface ScriptedApplication extends Pick<RacedTest, 'webhooks' | 'cron'> {
+export interface ScriptedApplication extends Pick<RacedTest, 'webhooks' | 'notifications' | 'cron'> {
   /** The requests of the test, in order. */
   readonly requests: readonly ScriptedRequest[];
   /** Default: the scenario `shop` in the simulator. */

@@ -42,6 +42,7 @@ function racedTestOf(application: ScriptedApplication): RacedTest {
     withTwoCopies: application.allowsTwoCopies ? specWith(2) : undefined,
     workerRoles: workers > 0 ? ['worker'] : [],
     webhooks,
+    notifications: application.notifications,
     cron,
   };
 }

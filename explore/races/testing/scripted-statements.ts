@@ -36,8 +36,8 @@ export class Database {
     this.#values.set(table, value);
   }
 
-  insert(table: string, after: Row): void {
-    this.#inserted.push({ table, after });
+  insert(table: string, after: Row, sent?: Change['sent']): void {
+    this.#inserted.push({ table, after, ...(sent && { sent }) });
   }
 
   count(table: string): number {
@@ -115,14 +115,15 @@ export function* insert(table: string, row: Row = { item: 'book' }): Work {
 /** Calls the stand-in `partner`, and returns whether its response has arrived. */
 export function* call(path: string, { isDeduplicated = false } = {}): Work<boolean> {
   const { database, isResponseLost } = yield statement('call', 'partner', { protocol: 'http', site: `POST ${path}` });
-  if (!isDeduplicated) database.insert('partner', { method: 'POST', path, body: {} });
+  const sent = { protocol: 'http', host: 'partner', response: '' } as const;
+  if (!isDeduplicated) database.insert('partner', { method: 'POST', path, body: {} }, sent);
   return !isResponseLost;
 }
 
 /** Leaves the row of a mail in the stand-in `inbox`. */
 export function* sendMail(to = 'ann'): Work {
   const { database } = yield statement('call', 'inbox', { protocol: 'http' });
-  database.insert('inbox', { to, subject: 'Hello' });
+  database.insert('inbox', { to, subject: 'Hello' }, { protocol: 'smtp' });
 }
 
 const queueKeys = { Celery: 'cache celery', Sidekiq: 'cache queue:default' };

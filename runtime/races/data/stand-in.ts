@@ -1,6 +1,6 @@
 /** Treats each mail, and each successful call that may change something, as a new row. */
 
-import type { Change, Row } from '../../../checkers/serial/outcome.ts';
+import type { Change } from '../../../checkers/serial/outcome.ts';
 import type { StandInState } from '../../../harness/systems/stand-ins.ts';
 import type { Store } from './store.ts';
 
@@ -23,15 +23,20 @@ export class StandInStore implements Store {
   }
 
   async changes(): Promise<readonly Change[]> {
-    const calls = new Map<unknown, Row>();
+    const table = this.#table;
+    const { host, responses } = this.#state;
+    const calls = new Map<unknown, Change>();
     for (const call of this.#state.calls.slice(this.#marked.calls)) {
       const { method, path, body, status } = call;
       if (safeMethods.includes(method) || status >= 400) continue;
+      const sent = { protocol: 'http', host, response: responses.get(call) ?? '' } as const;
       // Only the last such call of a path has a lasting effect.
-      calls.set(idempotentMethods.includes(method) ? path : call, { method, path, body });
+      calls.set(idempotentMethods.includes(method) ? path : call, { table, after: { method, path, body }, sent });
     }
     // The text of a mail often has links and dates in forms that cannot be recognized as generated.
-    const mail = this.#state.mail.slice(this.#marked.mail).map(({ to, subject }) => ({ to: to.join(', '), subject }));
-    return [...calls.values(), ...mail].map((after) => ({ table: this.#table, after }));
+    const mail = this.#state.mail
+      .slice(this.#marked.mail)
+      .map(({ to, subject }): Change => ({ table, after: { to: to.join(', '), subject }, sent: { protocol: 'smtp' } }));
+    return [...calls.values(), ...mail];
   }
 }

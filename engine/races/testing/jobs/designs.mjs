@@ -55,6 +55,7 @@ const targetOf = (name, { workers, steps: _, ...fields }) =>
     clientPortsOf: (id) => (id.startsWith('worker') ? [] : [3000]),
     options: [{ name: 'fixed', values: ['no', 'yes'], summary: 'Removes the bug.' }],
     standIns: { 'mail.example.com': () => Response.json({}), 'bank.example.com': () => Response.json({}) },
+    notifications: ['mail.example.com'],
     plan: ({ role, urls, options }) => ({
       command: ['node', fixture('server.mjs')],
       environment: { DATABASE_URL: urls.db, DESIGN: name, ROLE: role, FIXED: options.fixed },

@@ -36,9 +36,9 @@ async function redeem(code, one = query) {
   return true;
 }
 
-async function startSession(response, one = query) {
+async function startSession(response, one = query, user = 'ann') {
   const id = randomBytes(16).toString('hex');
-  await one("INSERT INTO sessions VALUES ($1, 'ann')", id);
+  await one('INSERT INTO sessions VALUES ($1, $2)', id, user);
   response.setHeader('set-cookie', `sid=${id}; Path=/`);
 }
 
@@ -104,7 +104,7 @@ const routes = {
     if (!(await redis.set('done', 1, 'EX', 900, 'NX'))) return 409;
     await query('INSERT INTO prizes VALUES (1)');
   },
-  visit: (_, response) => startSession(response),
+  visit: (_, response) => startSession(response, query, 'guest'),
   'only-login': async (_, response) => ((await query('SELECT 1 FROM sessions')) ? 409 : startSession(response)),
   'evicting-login': (_, response) =>
     transaction((one) => one("DELETE FROM sessions WHERE data = 'ann'").then(() => startSession(response, one))),

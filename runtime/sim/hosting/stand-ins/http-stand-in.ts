@@ -12,6 +12,8 @@ const keepAliveMs = 600_000;
 /** A request may be held for hours while its sender is paused. */
 const withoutTimeouts = { requestTimeout: 0, headersTimeout: 0, connectionsCheckingInterval: 86_400_000 };
 
+const keptResponseBytes = 4096;
+
 interface Answer {
   readonly status: number;
   readonly headers: readonly (readonly [string, string])[];
@@ -97,7 +99,10 @@ export class HttpStandIn {
     if (typeof response?.arrayBuffer !== 'function')
       throw new TypeError(`it returned no Response for ${method} ${pathname}`);
     const body = parsed(text, headers['content-type']);
-    this.#state.calls.push({ method, path: pathname + search, headers, body, status: response.status });
-    return answerOf(response);
+    const call = { method, path: pathname + search, headers, body, status: response.status };
+    this.#state.calls.push(call);
+    const answer = await answerOf(response);
+    this.#state.responses.set(call, `${answer.headers}\n${answer.body.subarray(0, keptResponseBytes)}`);
+    return answer;
   }
 }

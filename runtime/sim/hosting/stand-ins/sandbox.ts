@@ -13,7 +13,7 @@ import { HttpStandIn } from './http-stand-in.ts';
 export function standInSandboxOf(machine: Machine, host: string, standIn: StandIn): SystemSandbox {
   const { world } = machine;
   const protocol = protocolOf(standIn);
-  const state: StandInState = { host, calls: [], mail: [] };
+  const state: StandInState = { host, calls: [], responses: new Map(), mail: [] };
   const nothing = async (): Promise<undefined> => undefined;
   const never = new Promise<never>(() => {});
   machine.standIn = { host, protocol };

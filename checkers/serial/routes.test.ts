@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { matchesWebhook } from './webhooks.ts';
+import { matchesRoute } from './routes.ts';
 
 test.each([
   ['POST /webhooks/stripe', 'POST', '/webhooks/stripe/?attempt=2', true],
@@ -12,5 +12,5 @@ test.each([
   ['/ipn.php', 'POST', '/ipn-php', false],
   ['/', 'POST', '/', true],
 ])('%s against %s %s is %s', (pattern, method, path, expected) => {
-  expect(matchesWebhook(pattern, { role: 'app', port: 80, method, path, headers: [], body: '' })).toBe(expected);
+  expect(matchesRoute(pattern, { role: 'app', port: 80, method, path, headers: [], body: '' })).toBe(expected);
 });
