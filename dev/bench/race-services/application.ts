@@ -1,4 +1,4 @@
-/** An HTTP server with several generated services. A request's path is `/SERVICE/ACTION`. */
+/** An HTTP server with several generated services. A request's path is `/SERVICE/PATH/ACTION`. */
 
 import { createServer, type Server } from 'node:http';
 import type { Connections } from './connections.ts';
@@ -11,14 +11,14 @@ import { sqlService } from './sql-service.ts';
 export const serviceOf = (design: Design): Service =>
   design.database === 'redis' ? redisService(design) : sqlService(design);
 
-export const requestOf = ({ name, pattern }: Design, action: string): { method: string; path: string } => ({
+export const requestOf = ({ name, path, pattern }: Design, action: string): { method: string; path: string } => ({
   method: patterns[pattern].actions[action]!.method,
-  path: `/${name}/${action}`,
+  path: `/${name}/${path}/${action}`,
 });
 
 export function createApplication(designs: readonly Design[], connections: Connections): Server {
   return createServer(async ({ url = '' }, response) => {
-    const [, name, action = ''] = url.split('/');
+    const [, name, , action = ''] = url.split('/');
     const design = designs.find((each) => each.name === name);
     if (design === undefined) return void response.writeHead(404).end();
     try {

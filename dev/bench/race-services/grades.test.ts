@@ -21,5 +21,5 @@ test.for([
   [{ gaps: [{ code: 'hold-missed', subjects: ['POST /other'] }] }, 'passed silently', 'passed'],
 ])('search %# is graded for a service with a race and for a correct one', ([fields, ...expected]) => {
   const search = { findings: [], pairs: [pair], problems: [], ...fields };
-  expect([true, false].map((hasRace) => gradeService({ ...design, hasRace }, search).grade)).toEqual(expected);
+  expect([true, false].map((hasBug) => gradeService({ ...design, hasBug }, search).grade)).toEqual(expected);
 });

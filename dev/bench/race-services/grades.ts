@@ -2,7 +2,7 @@
 
 import { isWarning, type RaceGap } from '../../../harness/races/gaps.ts';
 import type { RaceResults } from '../../../harness/races/verdict.ts';
-import type { Design } from './service.ts';
+import { type AnyDesign, isWorkflow } from './designs.ts';
 
 export const grades = [
   'found',
@@ -14,7 +14,7 @@ export const grades = [
 ] as const;
 
 export interface Graded {
-  readonly design: Design;
+  readonly design: AnyDesign;
   readonly grade: (typeof grades)[number];
   /** The findings, untested pairs, and gaps that name the service. */
   readonly notes: readonly string[];
@@ -26,11 +26,15 @@ interface Search extends Pick<RaceResults, 'findings' | 'pairs' | 'problems'> {
 }
 
 /**
- * A race is found only by a finding of concurrent requests that fails the search. Any finding in a correct service is a
+ * A bug is found only by a failing finding of its own form, a race or a crash. Any finding in a correct service is a
  * false alarm, even one that fails only with `--strict`. A routine gap is not a notice, because correct services have those too.
  */
-export function gradeService(design: Design, search: Search): Graded {
-  const isNamedIn = (subjects: readonly string[]): boolean => subjects.some((each) => each.includes(design.name));
+export function gradeService(design: AnyDesign, search: Search): Graded {
+  const isOwn = (subject: string): boolean =>
+    isWorkflow(design) || subject.includes(design.name) || new RegExp(`(?:^| )${design.table}\\b`).test(subject);
+  const isNamedIn = (subjects: readonly string[]): boolean => subjects.some(isOwn);
+  const hasOwnForm = ({ form }: { readonly form: string }): boolean =>
+    isWorkflow(design) ? form === 'crash' : form === 'twice' || form === 'pair';
   const findings = search.findings.filter(({ requests, alsoWith }) => isNamedIn([...requests, ...alsoWith.flat()]));
   const pairs = search.pairs.filter(({ requests }) => isNamedIn(requests));
   const untested = pairs.filter(({ status }) => status === 'not-tested' || status === 'left-out');
@@ -43,13 +47,14 @@ export function gradeService(design: Design, search: Search): Graded {
   ];
   const graded = (grade: Graded['grade']): Graded => ({ design, grade, notes });
 
-  if (design.hasRace) {
-    if (findings.some((each) => each.fails && isConcurrent(each) && isNamedIn(each.places))) return graded('found');
+  if (design.hasBug) {
+    if (findings.some((each) => each.fails && hasOwnForm(each) && isNamedIn(each.places))) return graded('found');
     const notices = [...findings, ...untested, ...gaps.filter(isWarning), ...search.problems];
     return graded(notices.length > 0 ? 'missed with a notice' : 'passed silently');
   }
   if (findings.length > 0) return graded('false alarm');
-  return graded(pairs.some(isConcurrent) && !untested.some(isConcurrent) ? 'passed' : 'left untested');
+  // A request with a single transaction has no point for a crash.
+  const needsPair = !isWorkflow(design) || design.runner !== 'request';
+  const isTested = pairs.some((pair) => !needsPair || hasOwnForm(pair)) && !untested.some(hasOwnForm);
+  return graded(isTested ? 'passed' : 'left untested');
 }
-
-const isConcurrent = ({ form }: { readonly form: string }): boolean => form === 'twice' || form === 'pair';

@@ -3,10 +3,9 @@
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { groupBy } from '../../../checkers/group-by.ts';
-import { generateDesigns, servicesMax, traitsOf } from './designs.ts';
+import { type AnyDesign, generateDesigns, inBatches, isWorkflow, servicesMax, traitsOf } from './designs.ts';
 import { type Graded, gradeService, grades } from './grades.ts';
 import { searchServices } from './search.ts';
-import type { Design } from './service.ts';
 import { establishTruth, isAsDesigned } from './truth.ts';
 
 const foundShareMin = 0.95;
@@ -36,10 +35,12 @@ function readArguments(args: readonly string[]) {
   return { values, numberOf, byDatabase: [...groupBy(designs, ({ database }) => database).values()] };
 }
 
-function describe(design: Design): string {
+function describe(design: AnyDesign): string {
+  const traits = `${traitsOf(design).join(' ')} ${design.table}.${design.column} /${design.path}`;
+  if (isWorkflow(design)) return traits;
   const { noise, generatedColumns, hasJob, ttlSeconds } = design;
   const extras = [...noise, ...generatedColumns, hasJob && 'job', ttlSeconds > 0 && `ttl ${ttlSeconds} s`];
-  return `${traitsOf(design).join(' ')} [${extras.filter(Boolean).join(', ')}]`;
+  return `${traits} [${extras.filter(Boolean).join(', ')}]`;
 }
 
 export async function benchRaceTruth(args: readonly string[]): Promise<void> {
@@ -62,8 +63,7 @@ export async function benchRaces(args: readonly string[]): Promise<void> {
   const build = values.build && resolve(values.build);
   const all: Graded[] = [];
   for (const designs of byDatabase) {
-    for (let start = 0; start < designs.length; start += size) {
-      const batch = designs.slice(start, start + size);
+    for (const batch of inBatches(designs, size)) {
       const folder = join(values.store, `${seed}-${batch[0]!.name}-${batch.length}`);
       const results = await searchServices(batch, { folder, build, seed, workers });
       console.log(`${folder}: ${results.counts.runs} runs in ${Math.round(results.wallMs / 1000)} s`);
@@ -83,7 +83,7 @@ function summarize(all: readonly Graded[]): void {
   const rows = [...groupBy(all, ({ design }) => design.database)].map(([database, some]) => [database, countsOf(some)]);
   const total = countsOf(all);
   console.table({ ...Object.fromEntries(rows), total });
-  const races = all.filter(({ design }) => design.hasRace).length;
+  const races = all.filter(({ design }) => design.hasBug).length;
   if (total.found! < foundShareMin * races || total['passed silently']! + total['false alarm']! > 0)
     process.exitCode = 1;
 }

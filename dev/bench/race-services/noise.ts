@@ -22,7 +22,7 @@ export const applicationNoise: Readonly<Record<string, () => string>> = {
 /** The columns that the database generates. */
 export const databaseNoise: Readonly<Record<string, Record<Dialect, readonly [type: string, expression: string]>>> = {
   updated_at: { postgres: ['timestamptz', 'now()'], mysql: ['datetime(6)', 'now(6)'] },
-  epoch: { postgres: ['bigint', 'extract(epoch FROM clock_timestamp())'], mysql: ['bigint', 'unix_timestamp()'] },
+  unix_time: { postgres: ['bigint', 'extract(epoch FROM clock_timestamp())'], mysql: ['bigint', 'unix_timestamp()'] },
   revision: { postgres: ['uuid', 'gen_random_uuid()'], mysql: ['char(36)', 'uuid()'] },
   weight: { postgres: ['double precision', 'random()'], mysql: ['double', 'rand()'] },
 };

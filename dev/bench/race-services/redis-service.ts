@@ -81,10 +81,10 @@ export const redisForms: Readonly<Record<string, RedisForm>> = {
   'comparing-script': scripted(true),
 };
 
-const keyOf = ({ name }: Design, slot?: number): string => `${name}:${slot ?? 'list'}`;
+const keyOf = ({ table }: Design, slot?: number): string => `${table}:${slot ?? 'list'}`;
 
 const readSlot = (design: Design, slot: number): Command =>
-  design.noise.length > 0 ? ['HGET', keyOf(design, slot), 'val'] : ['GET', keyOf(design, slot)];
+  design.noise.length > 0 ? ['HGET', keyOf(design, slot), design.column] : ['GET', keyOf(design, slot)];
 
 function readOf(design: Design, { slot, limit }: Action): Command {
   if (slot === undefined) return limit === undefined ? ['LINDEX', keyOf(design), '-1'] : ['LLEN', keyOf(design)];
@@ -98,13 +98,14 @@ function writesOf(design: Design, action: Action, seen: string | null): readonly
   const value = valueToWrite(valueKinds[design.value]!, action.writes, seen);
   const expiry: Command[] = ttlSeconds > 0 ? [['EXPIRE', key, String(ttlSeconds)]] : [];
   if (action.slot === undefined) return [['RPUSH', key, value], ...expiry];
-  if (noise.length > 0) return [['HSET', key, 'val', value, ...Object.entries(generate(noise)).flat()], ...expiry];
+  if (noise.length > 0)
+    return [['HSET', key, design.column, value, ...Object.entries(generate(noise)).flat()], ...expiry];
   return [ttlSeconds > 0 ? ['SET', key, value, 'EX', String(ttlSeconds)] : ['SET', key, value]];
 }
 
 export function redisService(design: Design): Service {
   const perform = (action: Action, connection: Connection): Promise<boolean> =>
-    redisForms[design.hasRace && action.isAlwaysSafe ? 'watch' : design.form]!.perform(
+    redisForms[design.hasBug && action.isAlwaysSafe ? 'watch' : design.form]!.perform(
       { read: readOf(design, action), writes: (seen) => writesOf(design, action, seen) },
       connection,
     );

@@ -6,8 +6,9 @@ import { execa } from 'execa';
 import type { RaceResults } from '../../../harness/races/verdict.ts';
 import { root } from '../measured.ts';
 import { requestOf, serviceOf } from './application.ts';
+import { type AnyDesign, isWorkflow } from './designs.ts';
 import { patterns } from './patterns.ts';
-import type { Design } from './service.ts';
+import { partnerHost, schemaOfWorkflow } from './workflow.ts';
 
 export interface SearchOptions {
   /** The folder for the project, which also gets the results as results.json. */
@@ -21,8 +22,8 @@ export interface SearchOptions {
 /** No search comes near this limit. */
 const limitSeconds = 3600;
 
-/** The designs must share a database. */
-export async function searchServices(designs: readonly Design[], options: SearchOptions): Promise<RaceResults> {
+/** The designs must be one batch. */
+export async function searchServices(designs: readonly AnyDesign[], options: SearchOptions): Promise<RaceResults> {
   const { folder, build = root, seed = 1, workers = 1 } = options;
   await writeProject(designs, folder, build);
   const program = join(build, 'dist/cli/main.cjs');
@@ -37,7 +38,7 @@ export async function searchServices(designs: readonly Design[], options: Search
   return JSON.parse(stdout);
 }
 
-async function writeProject(designs: readonly Design[], folder: string, build: string): Promise<void> {
+async function writeProject(designs: readonly AnyDesign[], folder: string, build: string): Promise<void> {
   const modules = join(folder, 'node_modules');
   await rm(modules, { recursive: true, force: true });
   await mkdir(modules, { recursive: true });
@@ -45,9 +46,10 @@ async function writeProject(designs: readonly Design[], folder: string, build: s
   for (const name of ['pg', 'mysql2', 'ioredis']) await symlink(join(root, 'node_modules', name), join(modules, name));
 
   const inRepository = execa({ cwd: root, preferLocal: true });
+  const entry = designs.some(isWorkflow) ? 'workflow-server.ts' : 'server.ts';
   const bundled =
-    await inRepository`esbuild dev/bench/race-services/server.ts --bundle --platform=node --format=esm --packages=external`;
-  const statements = designs.map(serviceOf).flatMap(({ schema, reset }) => [...schema, ...reset]);
+    await inRepository`esbuild dev/bench/race-services/${entry} --bundle --platform=node --format=esm --packages=external`;
+  const statements = designs.flatMap(setUpOf);
   const files = {
     'package.json': '{ "private": true }\n',
     'server.mjs': bundled.stdout,
@@ -58,9 +60,21 @@ async function writeProject(designs: readonly Design[], folder: string, build: s
   for (const [name, content] of Object.entries(files)) await writeFile(join(folder, name), content);
 }
 
-function configOf(designs: readonly Design[]): string {
+function setUpOf(design: AnyDesign): readonly string[] {
+  if (isWorkflow(design)) return schemaOfWorkflow(design);
+  const { schema, reset } = serviceOf(design);
+  return [...schema, ...reset];
+}
+
+function requestsOf(design: AnyDesign): readonly { method: string; path: string }[] {
+  if (isWorkflow(design)) return [{ method: 'POST', path: `/${design.name}/${design.path}` }];
+  return patterns[design.pattern].test.map((name) => requestOf(design, name));
+}
+
+function configOf(designs: readonly AnyDesign[]): string {
   const kind = designs[0]!.database;
-  const requests = designs.flatMap((design) => patterns[design.pattern].test.map((name) => requestOf(design, name)));
+  const requests = designs.flatMap(requestsOf);
+  const hasCalls = designs.some((design) => isWorkflow(design) && design.effect === 'call');
   return `import { defineConfig, defineScenario, defineTarget } from 'ftest';
 
 const services = defineTarget({
@@ -68,6 +82,7 @@ const services = defineTarget({
   roles: { app: { nodes: 1 } },
   databases: { db: ${JSON.stringify(kind === 'redis' ? { kind } : { kind, schema: 'schema.sql' })} },
   clientPorts: [3000],
+  standIns: {${hasCalls ? ` '${partnerHost}': () => Response.json({}) ` : ''}},
   plan: ({ ports, urls }) => ({
     command: ['node', 'server.mjs'],
     environment: { PORT: String(ports[3000]), DATABASE_URL: urls.db },

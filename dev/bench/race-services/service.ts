@@ -6,15 +6,23 @@ import type { Dialect } from './values.ts';
 
 export type DatabaseName = Dialect | 'redis';
 
-export interface Design {
-  /** The first part of its paths, tables, and keys. */
+/** The fields that all kinds of service have. */
+export interface Identity {
+  /** The first part of its paths. */
   readonly name: string;
+  /** The names of its table or its keys, of its column or field, and of the second part of its paths. */
+  readonly table: string;
+  readonly column: string;
+  readonly path: string;
+  /** The generator's intention, which `establishTruth` checks. */
+  readonly hasBug: boolean;
+}
+
+export interface Design extends Identity {
   readonly database: DatabaseName;
   readonly pattern: PatternName;
   /** The way in which its requests read and write. */
   readonly form: string;
-  /** The generator's intention, which `establishTruth` checks. */
-  readonly hasRace: boolean;
   /** A key of `valueKinds`. */
   readonly value: string;
   /** The keys of `applicationNoise` that it stores and returns. */

@@ -11,6 +11,7 @@ type Assignments = Readonly<Record<string, string>>;
 
 export class SqlAction {
   readonly table: string;
+  readonly column: string;
   /** The name for its function, procedure, or trigger. */
   readonly routine: string;
   readonly dialect: Dialect;
@@ -19,7 +20,8 @@ export class SqlAction {
   readonly #kind: ValueKind;
 
   constructor(design: Design, name: string, action: Action) {
-    this.table = design.name;
+    this.table = design.table;
+    this.column = design.column;
     this.routine = `${design.name}_${name}`;
     this.dialect = design.database as Dialect;
     this.#design = design;
@@ -35,10 +37,12 @@ export class SqlAction {
   get read(): string {
     const { slot, limit, clears } = this.#action;
     if (clears) return `DELETE FROM ${this.table}`;
-    if (limit !== undefined) return `SELECT count(val) FROM ${this.#others}`;
-    if (slot !== undefined) return `SELECT val FROM ${this.table} WHERE id = ${slot}`;
+    if (limit !== undefined) return `SELECT count(${this.column}) FROM ${this.#others}`;
+    if (slot !== undefined) return `SELECT ${this.column} FROM ${this.table} WHERE id = ${slot}`;
     const grows = this.#kind.nextInSql !== undefined && this.#design.value !== 'balance';
-    return grows ? `SELECT max(val) FROM ${this.table}` : `SELECT val FROM ${this.table} ORDER BY id DESC LIMIT 1`;
+    return grows
+      ? `SELECT max(${this.column}) FROM ${this.table}`
+      : `SELECT ${this.column} FROM ${this.table} ORDER BY id DESC LIMIT 1`;
   }
 
   get readType(): string {
@@ -59,7 +63,7 @@ export class SqlAction {
   /** Returns a statement that decides and writes, given an expression for the result of `read`. */
   writeInSql(seen: string): string {
     const { limit } = this.#action;
-    return this.write({ val: this.valueInSql(seen) }, limit === undefined ? undefined : `${seen} < ${limit}`);
+    return this.write({ [this.column]: this.valueInSql(seen) }, limit === undefined ? undefined : `${seen} < ${limit}`);
   }
 
   write(given: Assignments, condition?: string): string {
@@ -73,8 +77,8 @@ export class SqlAction {
   upsert(given: Assignments, value?: string): string {
     const insert = this.#insert({ id: String(this.#action.slot), ...given });
     return this.dialect === 'postgres'
-      ? `${insert} ON CONFLICT (id) DO UPDATE SET val = ${value ?? 'excluded.val'}`
-      : `${insert} ON DUPLICATE KEY UPDATE val = ${value ?? 'VALUES(val)'}`;
+      ? `${insert} ON CONFLICT (id) DO UPDATE SET ${this.column} = ${value ?? `excluded.${this.column}`}`
+      : `${insert} ON DUPLICATE KEY UPDATE ${this.column} = ${value ?? `VALUES(${this.column})`}`;
   }
 
   /** Returns a handler that reads, decides in the application, and sends the statement that `write` returns. */
@@ -82,7 +86,10 @@ export class SqlAction {
     return async (connection: Connection) => {
       const [seen = null] = await connection.send(read);
       if (isRefused(this.#action, seen)) return false;
-      const values = { val: valueToWrite(this.#kind, this.#action.writes, seen), ...generate(this.#design.noise) };
+      const values = {
+        [this.column]: valueToWrite(this.#kind, this.#action.writes, seen),
+        ...generate(this.#design.noise),
+      };
       const placeholders = Object.fromEntries(Object.keys(values).map((column) => [column, '?']));
       const [count] = await connection.send(write(placeholders), ...Object.values(values));
       return count !== '0';

@@ -56,17 +56,17 @@ function withAdvisoryLock(action: SqlAction): Handler {
 const optimistic = (checksCount: boolean): SqlForm => ({
   hasRace: !checksCount,
   patterns: ['update'],
-  schema: ({ table }) => [`ALTER TABLE ${table} ADD version integer DEFAULT 0`],
+  schema: ({ table }) => [`ALTER TABLE ${table} ADD edition integer DEFAULT 0`],
   handler: (action) => async (connection) => {
-    const [version] = await connection.send(`SELECT version FROM ${action.table} WHERE id = 1`);
+    const [version] = await connection.send(`SELECT edition FROM ${action.table} WHERE id = 1`);
     const save = action.inApplication((given) =>
-      action.write({ ...given, version: 'version + 1' }, `version = ${version}`),
+      action.write({ ...given, edition: 'edition + 1' }, `edition = ${version}`),
     );
     return (await save(connection)) || !checksCount;
   },
 });
 
-const uniqueIndex = ({ table }: SqlAction) => [`CREATE UNIQUE INDEX ${table}_val ON ${table} (val)`];
+const uniqueIndex = ({ table, column }: SqlAction) => [`CREATE UNIQUE INDEX ${table}_val ON ${table} (${column})`];
 
 const ignoringConflicts = (action: SqlAction): Handler =>
   action.inApplication((given) =>
@@ -135,12 +135,12 @@ const trigger = (locks: boolean): SqlForm => ({
     `CREATE FUNCTION ${action.routine}() RETURNS trigger LANGUAGE plpgsql AS $$
      BEGIN
        ${locks ? `PERFORM ${action.lock}; NEW.id := nextval('${action.table}_id_seq');` : ''}
-       NEW.val := ${action.valueInSql(`(${action.read})`)};
+       NEW.${action.column} := ${action.valueInSql(`(${action.read})`)};
        RETURN NEW;
      END $$`,
     `CREATE TRIGGER numbering BEFORE INSERT ON ${action.table} FOR EACH ROW EXECUTE FUNCTION ${action.routine}()`,
   ],
-  handler: (action) => sending(action.write({ val: 'NULL' })),
+  handler: (action) => sending(action.write({ [action.column]: 'NULL' })),
 });
 
 export const sqlForms: Readonly<Record<string, SqlForm>> = {
@@ -177,7 +177,9 @@ export const sqlForms: Readonly<Record<string, SqlForm>> = {
     only: 'postgres',
     patterns: ['once'],
     handler: (action) =>
-      sending(action.write({ val: action.valueInSql('NULL') }, `NOT EXISTS (SELECT 1 FROM ${action.table})`)),
+      sending(
+        action.write({ [action.column]: action.valueInSql('NULL') }, `NOT EXISTS (SELECT 1 FROM ${action.table})`),
+      ),
   },
   routine: routine(false),
   'one-string': oneString(false),
@@ -205,14 +207,19 @@ export const sqlForms: Readonly<Record<string, SqlForm>> = {
     hasRace: false,
     needs: 'sql',
     patterns: ['update'],
-    handler: (action) => sending(action.writeInSql('val')),
+    handler: (action) => sending(action.writeInSql(action.column)),
   },
   'atomic-upsert': {
     hasRace: false,
     needs: 'sql',
     patterns: ['update'],
     handler: (action) =>
-      sending(action.upsert({ val: action.valueInSql('NULL') }, action.valueInSql(`${action.table}.val`))),
+      sending(
+        action.upsert(
+          { [action.column]: action.valueInSql('NULL') },
+          action.valueInSql(`${action.table}.${action.column}`),
+        ),
+      ),
   },
   'on-conflict': { hasRace: false, needs: 'key', patterns: ['once'], schema: uniqueIndex, handler: ignoringConflicts },
   'unique-with-retry': {

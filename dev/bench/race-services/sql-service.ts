@@ -8,10 +8,10 @@ import { sqlForms } from './sql-forms.ts';
 import { type Dialect, valueKinds } from './values.ts';
 
 export function sqlService(design: Design): Service {
-  const { name: table, pattern, hasRace } = design;
+  const { table, column, pattern, hasBug } = design;
   const actions = Object.entries(patterns[pattern].actions).map(([name, action]) => ({
     name,
-    form: sqlForms[hasRace && action.isAlwaysSafe ? 'row-lock' : design.form]!,
+    form: sqlForms[hasBug && action.isAlwaysSafe ? 'row-lock' : design.form]!,
     sql: new SqlAction(design, name, action),
   }));
   const hasSlots = usesSlots(pattern);
@@ -25,7 +25,7 @@ export function sqlService(design: Design): Service {
     reset: [
       `DELETE FROM ${table}`,
       ...(hasSlots
-        ? [`INSERT INTO ${table} (id, val) VALUES (1, ${seedOf(design)}), (2, NULL), (${jobSlot}, NULL)`]
+        ? [`INSERT INTO ${table} (id, ${column}) VALUES (1, ${seedOf(design)}), (2, NULL), (${jobSlot}, NULL)`]
         : []),
     ],
     perform(action, connection) {
@@ -33,16 +33,17 @@ export function sqlService(design: Design): Service {
       return form.handler(sql)(connection);
     },
     job: (tick, connection) => new SqlAction(design, 'job', jobAction(tick)).inApplication()(connection),
-    values: async (connection) => (await connection.send(`SELECT val FROM ${table}`)).filter((value) => value !== null),
+    values: async (connection) =>
+      (await connection.send(`SELECT ${column} FROM ${table}`)).filter((value) => value !== null),
   };
 }
 
-function columnsOf({ database, pattern, value, noise, generatedColumns }: Design): readonly string[] {
+function columnsOf({ database, column, pattern, value, noise, generatedColumns }: Design): readonly string[] {
   const dialect = database as Dialect;
   const sequence = dialect === 'postgres' ? 'serial' : 'integer AUTO_INCREMENT';
   return [
     `id ${usesSlots(pattern) ? 'integer' : sequence} PRIMARY KEY`,
-    `val ${valueKinds[value]!.types[dialect]}`,
+    `${column} ${valueKinds[value]!.types[dialect]}`,
     ...noise.map((name) => `${name} text`),
     ...generatedColumns.map((name) => `${name} ${databaseNoise[name]![dialect][0]}`),
   ];

@@ -7,14 +7,15 @@ import { text } from 'node:stream/consumers';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { createApplication, requestOf, serviceOf } from './application.ts';
 import type { Connections } from './connections.ts';
-import { traitsOf } from './designs.ts';
+import { type AnyDesign, isWorkflow, traitsOf } from './designs.ts';
 import { patterns } from './patterns.ts';
 import { withRealServer } from './real-servers.ts';
 import type { Design } from './service.ts';
 import { valueKinds } from './values.ts';
+import { crashAtEachStep } from './workflow-truth.ts';
 
 export interface Truth {
-  readonly design: Design;
+  readonly design: AnyDesign;
   readonly rounds: number;
   /** The rounds that broke the invariant. */
   readonly violations: number;
@@ -23,17 +24,24 @@ export interface Truth {
 /** A service that should have a race gets up to this many rounds to show it. */
 const roundsMax = 20_000;
 
-export const isAsDesigned = ({ design, violations }: Truth): boolean => design.hasRace === violations > 0;
+export const isAsDesigned = ({ design, violations }: Truth): boolean => design.hasBug === violations > 0;
 
 /** The designs must share a database. Rejects if a request fails, or if an invariant breaks without concurrency. */
-export function establishTruth(designs: readonly Design[], roundsMin: number): Promise<readonly Truth[]> {
+export function establishTruth(designs: readonly AnyDesign[], roundsMin: number): Promise<readonly Truth[]> {
   return withRealServer(designs[0]!.database, async (connections) => {
-    const server = createApplication(designs, connections).listen(0, '127.0.0.1');
+    const server = createApplication(
+      designs.filter((each): each is Design => !isWorkflow(each)),
+      connections,
+    ).listen(0, '127.0.0.1');
     try {
       await once(server, 'listening');
       const { port } = server.address() as AddressInfo;
       const truths: Truth[] = [];
-      for (const design of designs) truths.push(await new StressTest(design, connections, port).run(roundsMin));
+      for (const design of designs) {
+        if (isWorkflow(design))
+          truths.push({ design, ...(await connections.use((one) => crashAtEachStep(design, one))) });
+        else truths.push(await new StressTest(design, connections, port).run(roundsMin));
+      }
       return truths;
     } finally {
       server.close();
@@ -61,11 +69,13 @@ class StressTest {
       if (!(await this.#holdsAfter(serial))) throw this.#error(`its invariant breaks after ${serial.join(', ')}`);
     }
     let [rounds, violations] = [0, 0];
-    for (; rounds < (design.hasRace && violations === 0 ? roundsMax : roundsMin); rounds++) {
+    for (; rounds < (design.hasBug && violations === 0 ? roundsMax : roundsMin); rounds++) {
       // Some races need one request to be a few statements ahead.
       const lagTurns = rounds % 4 < 2 ? 0 : rounds % 23;
       if (!(await this.#holdsAfter(before, rounds % 2 === 0 ? pair : pair.toReversed(), lagTurns))) violations++;
     }
+    // A later service may have the same table.
+    if (design.database !== 'redis') await this.#execute([`DROP TABLE ${design.table}, ${design.table}_owner`]);
     return { design, rounds, violations };
   }
 
