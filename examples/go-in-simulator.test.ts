@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../cli/testing/ftest.ts';
+import { quickGoEnvironment } from '../dev/testing/go-builds.ts';
 import { run } from '../index.ts';
 
 const cwd = temporaryFolder();
@@ -12,7 +13,7 @@ test.skipIf(spawnSync('go', ['version']).error)(
   'a Go module runs in the simulator, and repeats its history',
   async () => {
     const [source, bin] = [fileURLToPath(new URL('nodes/counter.go', import.meta.url)), join(cwd, 'counter.wasm')];
-    const env = { ...process.env, GOOS: 'js', GOARCH: 'wasm' };
+    const env = { ...quickGoEnvironment, GOOS: 'js', GOARCH: 'wasm' };
     expect(spawnSync('go', ['build', '-o', bin, source], { cwd, env, stdio: 'inherit' }).status).toBe(0);
     const options = { workload: 'g-counter', nemesis: ['partition'], nodes: 2, timeLimitMs: 2000, settleMs: 2000 };
     const { results } = await run({ bin, ...options, seed: 1 });

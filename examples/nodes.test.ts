@@ -8,6 +8,7 @@ import { expectExit, foundViolation, withEnoughTime } from '../cli/testing/enoug
 import { temporaryFolder } from '../cli/testing/ftest.ts';
 import { ftestHere } from '../cli/testing/here.ts';
 import { sampled } from '../dev/testing/cases.ts';
+import { quickGoEnvironment } from '../dev/testing/go-builds.ts';
 
 const folder = temporaryFolder();
 cpSync(fileURLToPath(new URL('nodes', import.meta.url)), folder, { recursive: true });
@@ -42,7 +43,8 @@ const programs = [
 test.for(sampled(programs, 1))('%s, which needs %s, exits with %i', async ([file, language, expected], { skip }) => {
   skip(!isHere(language), `${language} is not on the PATH`);
   const lines = linesOf(file);
-  for (const [program, ...args] of lines.slice(0, -1)) execFileSync(program!, args, { cwd: folder });
+  for (const [program, ...args] of lines.slice(0, -1))
+    execFileSync(program!, args, { cwd: folder, env: quickGoEnvironment });
   const [, , ...words] = lines.at(-1)!;
   const ended = await withEnoughTime(
     [...words.slice(0, 2), '--no-report', ...words.slice(2)],

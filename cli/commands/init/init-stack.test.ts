@@ -9,6 +9,7 @@ import { execa } from 'execa';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { mentioning } from '../../../dev/testing/error-with.ts';
+import { quickGoEnvironment } from '../../../dev/testing/go-builds.ts';
 import { findCompose } from '../../../runtime/compose/command.ts';
 import { temporaryFolder } from '../../testing/ftest.ts';
 import { ftestHere, rejection } from '../../testing/here.ts';
@@ -101,9 +102,7 @@ const commands = {
   javascript: () => [process.execPath, template('client.mjs')],
   python: () => ['python3', template('client.py')],
   go() {
-    // A new machine must compile net/http too, which is quicker without optimization, debug information, and C.
-    const args = ['build', '-gcflags=all=-N -l -dwarf=false', '-o', join(root, 'client'), template('client.go')];
-    execFileSync('go', args, { env: { ...process.env, CGO_ENABLED: '0', GOGC: '400' } });
+    execFileSync('go', ['build', '-o', join(root, 'client'), template('client.go')], { env: quickGoEnvironment });
     return [join(root, 'client')];
   },
 };

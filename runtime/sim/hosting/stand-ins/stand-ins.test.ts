@@ -140,6 +140,7 @@ test.runIf(existsSync('/usr/lib/postgresql')).each([
     target,
     workload: scenarioOf(({ post }) => post('/pay')),
     seed: 1,
+    stages: 1,
     store,
     report: false,
   });

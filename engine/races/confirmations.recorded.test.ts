@@ -1,15 +1,19 @@
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { defineScenario, defineTarget, races } from '../../index.ts';
-import { canSimulate, folderWith } from '../../targets/real/databases/testing/target.ts';
+import { folderWith } from '../../targets/real/databases/testing/target.ts';
+import { dependOn, useRecordedTrials } from './testing/recorded-races.ts';
 
 const fixture = (name) => fileURLToPath(new URL(`testing/counter/${name}`, import.meta.url));
+
+useRecordedTrials({ fixtures: [fixture('.')], alwaysLive: ['has source lines'] });
 
 const workload = defineScenario('visit', async ({ url }) => {
   await fetch(url('app', '/visits'), { method: 'POST' });
 });
 
 async function explanationWith(FAILS) {
+  dependOn(FAILS);
   const target = defineTarget({
     name: 'counter',
     databases: { db: { kind: 'postgres', schema: fixture('schema.sql') } },
@@ -25,7 +29,7 @@ async function explanationWith(FAILS) {
   return findings[0].explanation.join(' ');
 }
 
-describe.skipIf(!canSimulate)('the finding of a supervised program', () => {
+describe('the finding of a supervised program', () => {
   test('has source lines', async () => {
     expect(await explanationWith('')).toMatch(/counter\/server\.mjs:13/);
   });
