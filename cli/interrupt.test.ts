@@ -59,15 +59,15 @@ describe('Ctrl-C', () => {
     expect(JSON.parse(stdout)).toMatchObject({ valid: false, interrupted: true });
   });
 
-  test('exits immediately with 130 when pressed twice', async () => {
+  test('counts two signals at once as one', async () => {
     // A simulation stops within milliseconds, so both signals must be pending at once. Equal ones would be merged.
     const onStderr = (stderr, kill) => {
       if (/seed 1/.test(stderr) && !/stopping/.test(stderr))
         for (const signal of ['SIGSTOP', 'SIGINT', 'SIGTERM', 'SIGCONT']) kill(signal);
     };
     const { code, stdout } = await ftest(long, { cwd, oneCore: true, onStderr });
-    expect(code).toBe(130);
-    expect(stdout).toBe('');
+    expect(code).toBe(2);
+    expect(stdout).toContain('interrupted');
   });
 
   test('is equivalent to SIGHUP, which a closing terminal may send repeatedly', async () => {

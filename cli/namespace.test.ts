@@ -9,6 +9,7 @@ import { shellWord } from '../harness/diagnostics/shell-word.ts';
 import { namespaceRunsOf, whyNoNamespaces } from '../runtime/testing/namespaces.ts';
 import { ftest, program, temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
+import { interruptAgain } from './testing/second-interrupt.ts';
 
 const cwd = temporaryFolder();
 const line = ['raft', '--runtime', 'namespace', '--nodes', '2', '--rate', '20'];
@@ -38,8 +39,8 @@ test.skipIf(isMissing)('a second Ctrl-C exits immediately, and the namespaces ar
     cwd,
     onStderr: (text, kill) => {
       if (interrupts === 0 ? !/ [1-9]\d* ok/.test(text) : !text.includes('stopping')) return;
-      interrupts++;
-      kill('SIGINT');
+      if (++interrupts === 1) kill('SIGINT');
+      else if (interrupts === 2) void interruptAgain(kill);
     },
   });
   expect(code).toBe(130);

@@ -7,6 +7,7 @@ import { mentioning } from '../../dev/testing/error-with.ts';
 import { runsOf, whyNoDocker } from '../../runtime/testing/docker.ts';
 import { ftest, temporaryFolder } from '../testing/ftest.ts';
 import { ftestHere } from '../testing/here.ts';
+import { interruptAgain } from '../testing/second-interrupt.ts';
 
 const cwd = temporaryFolder();
 /** Whether the process is a child of this one. */
@@ -85,7 +86,7 @@ describe.skipIf(whyNoDocker !== undefined)('ftest --runtime docker', () => {
       run = name;
       kill('SIGINT');
     };
-    const { code } = await whileRunning('twice', interrupt, (kill) => kill('SIGINT'));
+    const { code } = await whileRunning('twice', interrupt, (kill) => void interruptAgain(kill));
     expect(code).toBe(130);
     while ((await runsOf(() => true)).has(run)) await new Promise((resolve) => setTimeout(resolve, 100));
   });
