@@ -4,7 +4,7 @@ import type * as BullMQ from 'bullmq';
 import type { Redis } from 'ioredis';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
-import { checkPeerVersion } from '../../harness/systems/peer-packages.ts';
+import { importerOf, importPeer } from '../../harness/systems/peer-packages.ts';
 
 export type Bull = typeof BullMQ;
 
@@ -64,13 +64,8 @@ function addressOf(url: string): string {
 
 /** Loads the queue's packages, which are optional because few users need them. */
 async function loadPackages(): Promise<{ readonly bull: Bull; readonly Redis: typeof Redis }> {
-  checkPeerVersion('bullmq');
-  checkPeerVersion('ioredis');
-  try {
-    const [bull, { Redis }] = await Promise.all([import('bullmq'), import('ioredis')]);
-    return { bull, Redis };
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error;
-    throw BadInput.unavailable('the queue needs two optional packages: npm install bullmq ioredis', error);
-  }
+  if (importerOf('bullmq') === undefined || importerOf('ioredis') === undefined)
+    throw BadInput.unavailable('the queue needs two optional packages: npm install bullmq ioredis');
+  const { Redis } = await importPeer<typeof import('ioredis')>('ioredis', 'queues');
+  return { bull: await importPeer<Bull>('bullmq', 'queues'), Redis };
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
 import manifest from '../../package.json' with { type: 'json' };
-import { checkPeerVersion } from './peer-packages.ts';
+import { importerOf, peerImporters } from './peer-packages.ts';
 
 const project = mkdtempSync(join(tmpdir(), 'ftest-peers-'));
 afterAll(() => rmSync(project, { recursive: true }));
@@ -13,7 +13,7 @@ function checkWith(name: keyof typeof manifest.peerDependencies, version: string
   const folder = join(project, 'node_modules', name);
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ version, exports: {} }));
-  checkPeerVersion(name, join(project, 'node_modules/ftest/dist/index.js'));
+  importerOf(name, [join(project, 'node_modules/ftest/dist/index.js')]);
 }
 
 test('names the installed and the lowest version, and compares them as numbers', () => {
@@ -31,3 +31,10 @@ test.for(Object.entries(manifest.peerDependencies))(
     expect(() => checkWith(peer, '0.0.1')).toThrow(errorWith('unavailable', name, '0.0.1'));
   },
 );
+
+test("uses the working folder's package if ftest's own is missing or too old", () => {
+  const [, inWorkingFolder] = peerImporters();
+  expect(() => checkWith('ioredis', '4.0.0')).toThrow();
+  for (const installation of [join(project, 'index.js'), '/absent/lib/node_modules/ftest/index.js'])
+    expect(importerOf('ioredis', [installation, inWorkingFolder])).toBe(inWorkingFolder);
+});

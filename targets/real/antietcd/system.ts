@@ -4,7 +4,9 @@ import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { getOrInsert } from '../../../checkers/group-by.ts';
+import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import type { ContainerPlan, Endpoint, ImageSource, Placement } from '../../../harness/systems/container-system.ts';
+import { peerImporters } from '../../../harness/systems/peer-packages.ts';
 import { foldersIn, missingFileError } from '../../../harness/systems/program-dir.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
 import { defineServer } from '../define-server.ts';
@@ -108,8 +110,9 @@ function plan({ id, members, options, tls, programDir }: Placement): ContainerPl
 function packageFolders(programDir: string | undefined): readonly string[] {
   const selected = programDir && packageIn(programDir);
   const folderOf = (name: string, from: string): string => dirname(createRequire(from).resolve(`${name}/package.json`));
+  const importer = peerImporters().find((each) => orUndefined(() => folderOf('antietcd', each))) ?? import.meta.url;
   try {
-    const antietcdFolder = selected ?? folderOf('antietcd', import.meta.url);
+    const antietcdFolder = selected ?? folderOf('antietcd', importer);
     return [antietcdFolder, ...['tinyraft', 'ws'].map((name) => folderOf(name, join(antietcdFolder, 'package.json')))];
   } catch {
     return selected ? [selected] : [];

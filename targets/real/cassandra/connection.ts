@@ -25,11 +25,11 @@ const connectTimeoutMs = 2000;
  * @param timestamps which clock timestamps writes: `client` or `server`.
  */
 export async function connect({ host, ports, tls }: Endpoint, timestamps = 'client'): Promise<Connection> {
-  const driver = await importPeer('cassandra-driver', 'the clients of cassandra', () => import('cassandra-driver'));
-  const { loadBalancing, retry } = driver.default.policies;
-  const { consistencies } = driver.default.types;
+  const driver = await importPeer<typeof import('cassandra-driver')>('cassandra-driver', 'the clients of cassandra');
+  const { loadBalancing, retry } = driver.policies;
+  const { consistencies } = driver.types;
   const address = `${host}:${ports[nativePort]}`;
-  const client: Client = new driver.default.Client({
+  const client: Client = new driver.Client({
     contactPoints: [address],
     policies: {
       loadBalancing: new loadBalancing.AllowListPolicy(new loadBalancing.RoundRobinPolicy(), [address]),

@@ -67,7 +67,7 @@ export class TransactionalProducer {
   }
 
   async #kafka(): Promise<Kafka> {
-    const { default: library } = await importPeer('kafkajs', 'transactions on logs', () => import('kafkajs'));
+    const library = await importPeer<typeof import('kafkajs')>('kafkajs', 'transactions on logs');
     return new library.Kafka({
       clientId: 'ftest',
       brokers: this.#setting.endpoints.map(({ node }) => `${node}:${clientPort}`),

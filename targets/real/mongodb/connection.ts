@@ -14,16 +14,11 @@ export const database = 'ftest';
 const connectTimeoutMs = 1000;
 
 /** The driver's first client reads a file for its metadata, which it could not do inside a simulation. */
-async function loadDriver() {
-  const driver = await import('mongodb');
-  await Reflect.get(new driver.MongoClient('mongodb://unused').options, 'metadata');
-  return driver;
-}
-
-let loaded: ReturnType<typeof loadDriver> | undefined;
+const readMetadata = (driver: typeof import('mongodb')): Promise<unknown> =>
+  Reflect.get(new driver.MongoClient('mongodb://unused').options, 'metadata');
 
 export async function connect({ host, ports, tls }: Endpoint): Promise<MongoClient> {
-  const driver = await importPeer('mongodb', 'the clients of mongodb', () => (loaded ??= loadDriver()));
+  const driver = await importPeer('mongodb', 'the clients of mongodb', readMetadata);
   const mongo = new driver.MongoClient(`mongodb://${host}:${ports[mongodPort]}`, {
     // Members advertise addresses that clients may be unable to reach.
     directConnection: true,

@@ -22,8 +22,8 @@ const answerTimeoutMs = 60_000;
 
 const load = () =>
   Promise.all([
-    importPeer('@nats-io/transport-node', 'the clients of nats', () => import('@nats-io/transport-node')),
-    importPeer('@nats-io/jetstream', 'the clients of nats', () => import('@nats-io/jetstream')),
+    importPeer<typeof import('@nats-io/transport-node')>('@nats-io/transport-node', 'the clients of nats'),
+    importPeer<typeof import('@nats-io/jetstream')>('@nats-io/jetstream', 'the clients of nats'),
   ]);
 
 /** Connects, or rejects without having sent anything. */

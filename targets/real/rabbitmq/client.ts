@@ -47,7 +47,7 @@ class QueueClient implements SystemClient {
   }
 
   async #open(): Promise<ConfirmChannel> {
-    const { connect } = await importPeer('amqplib', 'the clients of rabbitmq', () => import('amqplib'));
+    const { connect } = await importPeer<typeof import('amqplib')>('amqplib', 'the clients of rabbitmq');
     const { host, ports, tls } = this.#setting.endpoint;
     const closing = new AbortController();
     this.#connection = closing;

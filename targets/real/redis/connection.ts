@@ -11,7 +11,7 @@ const connectTimeoutMs = 1000;
 
 /** Connects, or rejects without having sent a command. */
 export async function connect({ host, port, tls }: Reachable): Promise<Redis> {
-  const { Redis: Connection } = await importPeer('ioredis', 'the clients of redis', () => import('ioredis'));
+  const { Redis: Connection } = await importPeer<typeof import('ioredis')>('ioredis', 'the clients of redis');
   const redis = new Connection({
     host,
     port,
