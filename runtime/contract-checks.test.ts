@@ -118,10 +118,32 @@ for (const { missing, ...options } of [...simulators, ...realRuntimes])
     test.each(options.runtime === 'docker' ? sampled(all, 1) : all)('%s', (_, body) => body(options));
   });
 
-test('digests at different positions are listed as skipped', async () => {
+test('digests at different positions are listed as skipped, and fail if they must be equal', async () => {
   const digests = async (endpoints) => endpoints.map(({ node }) => ({ node, position: node, digest: node }));
   const target = serverWith({ ...replicatedSet({ diverges: false }), digests });
   expect(skippedIn(await resultsOf({ target, runtime: 'sim' }))).toContain('digests');
+  const declared = serverWith({ ...replicatedSet({ diverges: false }), digests, equalPositions: true });
+  expect(failedIn(await resultsOf({ target: declared, runtime: 'sim' }))).toEqual(['convergence']);
+});
+
+describe('an exit after a disk fault', () => {
+  const write = "require('node:fs').writeFileSync('/tmp/journal', 'entry', { flush: true })";
+  async function nodesAfter(fault, code) {
+    const target = serverWith(replicatedSet({ diverges: false }), `setTimeout(() => ${code}, 2000)`);
+    const faults = [`at 0.1 s ${fault}`, 'at 0.5 s start n1', 'at 3 s restore-disks'];
+    const schedule = { file: 'faults.yaml', options: [], faults };
+    const options = { runtime: 'sim', nodes: 1, rate: 1, concurrency: 1, timeLimitMs: 4000, settleTimeoutMs: 500 };
+    return (await resultsOf({ target, schedule, ...options })).checkers.nodes;
+  }
+  const errors = ['enospc n1', 'eio n1 100%', 'failed-fsync n1'];
+
+  test.each([...errors, 'misdirect n1', 'torn-write n1'])('fails if %s had no effect', async (fault) => {
+    expect(await nodesAfter(fault, 'null.field')).toMatchObject({ valid: false });
+  });
+
+  test.each(errors)('is counted if %s has caused an error', async (fault) => {
+    expect(await nodesAfter(fault, write)).toEqual({ valid: true, excusedExits: 1 });
+  });
 });
 
 test('an existing cluster fails by its final reads', async () => {

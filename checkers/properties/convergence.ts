@@ -17,6 +17,8 @@ import { lineOfPhase, lineOfSettled } from './phases.ts';
 export interface ConvergenceVerdict extends Verdict {
   /** The number of final reads that were compared with another one. */
   readonly comparedReads: number;
+  /** The nodes that served those reads. Absent if there are none. */
+  readonly comparedNodes?: readonly string[];
   /** The number of digests that were compared with another one. */
   readonly comparedDigests?: number;
   /** The nodes on each side of the first disagreement. A node that forwards reads to others can be on several sides. */
@@ -32,6 +34,8 @@ export interface ReplicaDigest {
   readonly position: string;
   /** The checksum. Healthy replicas have the same one at the same position. */
   readonly digest: string;
+  /** For `equalPositions`: the point that the replica has reached, if `position` is an earlier one or has further details. */
+  readonly latestPosition?: string;
 }
 
 /** One key's value in a final read. */
@@ -56,9 +60,11 @@ export function checkConvergence(history: History): ConvergenceVerdict {
   const hasSettled = history.error(settledLine!) === undefined;
   const findings = new Findings<typeof convergenceHeadlines>();
   let [comparedReads, sides]: [number, ConvergenceVerdict['sides']] = [0, undefined];
+  const comparedNodes = new Set<string>();
   for (const reads of groupsOf(accesses.reads, ({ key }) => valueKey(key))) {
     if (nodesOf(reads).length < 2) continue;
     comparedReads += reads.length;
+    for (const { node } of reads) comparedNodes.add(node);
     const { key } = reads[0]!;
     const mayArriveLate = (value: Value): boolean => !hasSettled || accesses.lateWrites.has(valueKey([key, value]));
     const groups = groupsOf(reads, ({ text }) => text).sort((a, b) => (`${nodesOf(a)}` < `${nodesOf(b)}` ? -1 : 1));
@@ -75,20 +81,51 @@ export function checkConvergence(history: History): ConvergenceVerdict {
   }
   const reason = findings.reason(['diverged']);
   const outcome = reason === undefined ? { valid: true } : { valid: false, reason, sides: sides! };
-  return { ...outcome, comparedReads, findings: findings.reported };
+  return {
+    ...outcome,
+    comparedReads,
+    ...(comparedReads > 0 && { comparedNodes: [...comparedNodes].sort() }),
+    findings: findings.reported,
+  };
 }
 
-/** Adds the comparison of digests to the verdict on the final reads. */
-export function withDigests(verdict: Verdict | undefined, digests: readonly ReplicaDigest[]): Verdict {
+/**
+ * Adds the comparison of digests to the verdict on the final reads.
+ *
+ * @param needsEqualPositions Whether different positions are a violation too.
+ */
+export function withDigests(
+  verdict: Verdict | undefined,
+  digests: readonly ReplicaDigest[],
+  needsEqualPositions = false,
+): Verdict {
   const comparable = groupsOf(digests, ({ position }) => position).filter(({ length }) => length > 1);
   const withCount = { valid: true, ...verdict, comparedDigests: comparable.flat().length };
-  const groups = differingDigests(digests);
+  const differing = differingDigests(digests);
+  const groups = differing ?? (needsEqualPositions ? differingPositions(digests) : undefined);
   if (groups === undefined || verdict?.valid === false) return withCount;
-  const descriptions = groups.map((group) => `${group[0]!.digest} on ${displayList(nodesOf(group))}`);
-  const sentence = `The system's own digests differ at ${groups[0]![0]!.position}: ${descriptions.join('; ')}.`;
+  const sentence = differing
+    ? describeDigests(differing)
+    : `The system had settled, but its replicas stayed at different positions: ${describePositions(groups)}.`;
   const findings = [{ kind: 'diverged', lines: [], sentence }];
   return { ...withCount, valid: false, reason: `diverged (1): ${sentence}`, sides: groups.map(nodesOf), findings };
 }
+
+function describeDigests(groups: readonly ReplicaDigest[][]): string {
+  const descriptions = groups.map((group) => `${group[0]!.digest} on ${displayList(nodesOf(group))}`);
+  return `The system's own digests differ at ${groups[0]![0]!.position}: ${descriptions.join('; ')}.`;
+}
+
+export const latestPositionOf = ({ position, latestPosition = position }: ReplicaDigest): string => latestPosition;
+
+/** Returns the groups of replicas that have reached the same position, the smallest first, if there are several. */
+export function differingPositions(digests: readonly ReplicaDigest[]): readonly ReplicaDigest[][] | undefined {
+  const groups = groupsOf(digests, latestPositionOf).sort((a, b) => a.length - b.length);
+  return groups.length > 1 ? groups : undefined;
+}
+
+const describePositions = (groups: readonly ReplicaDigest[][]): string =>
+  groups.map((group) => `${nodesOf(group).join(', ')} at ${latestPositionOf(group[0]!)}`).join(', and ');
 
 /** Returns the groups of equal digests at the first position that has several, if there is one. */
 export const differingDigests = (digests: readonly ReplicaDigest[]): readonly ReplicaDigest[][] | undefined =>
@@ -181,8 +218,7 @@ const groupsOf = <Item>(items: readonly Item[], nameOfGroup: (item: Item) => str
 
 /** Adds the replicas' positions to the reason of a failed recovery if they differ, which shows the node that stayed behind. */
 export function withPositions(recovery: Verdict, digests: readonly ReplicaDigest[]): Verdict {
-  const groups = groupsOf(digests, ({ position }) => position).sort((a, b) => a.length - b.length);
-  if (groups.length < 2) return recovery;
-  const positions = groups.map((group) => `${group.map(({ node }) => node).join(', ')} at ${group[0]!.position}`);
-  return { ...recovery, reason: `${recovery.reason}; the run ended with ${positions.join(', and ')}` };
+  const groups = differingPositions(digests);
+  if (groups === undefined) return recovery;
+  return { ...recovery, reason: `${recovery.reason}; the run ended with ${describePositions(groups)}` };
 }

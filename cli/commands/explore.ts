@@ -12,7 +12,7 @@ import { noActivity, testsApplication } from '../../harness/results/activity.ts'
 import { describeError, kindOfError } from '../../harness/results/errors-without-faults.ts';
 import { describeUnreached } from '../../harness/results/tested.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
-import { displayText, plural } from '../../history/display.ts';
+import { displayText, plural, truncate } from '../../history/display.ts';
 import { describeSearch, type SearchSnapshot, startSearchDisplay } from '../../reports/terminal/search-progress.ts';
 import { describeSituations } from '../../reports/terminal/situations-text.ts';
 import { type ExitCode, exitCodeOf } from '../exit.ts';
@@ -84,6 +84,7 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
     transcript.write(describeUnusedPackages(results, options.cover));
     transcript.write(describeSites(results));
   }
+  transcript.write(describeAllFindings(results));
   if (findings.length === 0 || options.keepGoing) transcript.write(describeSituations(results.situations));
   transcript.write(describeAbortedRuns(results));
   transcript.write(describeNearMisses(results));
@@ -110,6 +111,16 @@ const describeCoveragePoints = (
     .map((line) => `${displayText(line)}\n`)
     .join('');
 
+/** Returns nothing if each finding has already been printed in full. */
+function describeAllFindings({ findings }: ExploreResults): string {
+  if (!findings.some(({ isUnshrunk }) => isUnshrunk)) return '';
+  const rows = findings.map(({ violation, shrunk, schedule, isUnshrunk }) => {
+    const summary = truncate(describeViolation(violation), summaryLengthMax);
+    return `  ${summary}\n    ${isUnshrunk ? 'not shrunk' : 'shrunk    '}  ${shrunk?.store ?? schedule}\n`;
+  });
+  return `\nThe search saw ${plural(findings.length, 'violation')}. ${asTyped('ftest shrink FOLDER')} shrinks a run's worst one.\n${rows.join('')}`;
+}
+
 function describeAbortedRuns({ abortedRuns }: ExploreResults): string {
   if (abortedRuns === undefined) return '';
   const rows = abortedRuns.map(
@@ -135,6 +146,7 @@ function describeErrors({ errorsWithoutFaults = [], findings }: ExploreResults):
   return `Warning: clients threw these errors before any fault was injected. With --strict, they are findings.\n${rows.join('')}`;
 }
 
+const summaryLengthMax = 200;
 const filesListedMax = 20;
 const rangesListedMax = 12;
 

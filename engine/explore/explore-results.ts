@@ -19,7 +19,7 @@ import type { ShrinkResults } from './shrink.ts';
 import { storedCommandOf } from './shrink-finding.ts';
 import type { SkippedWorkload } from './workload-trials.ts';
 
-/** A violation that `explore` found and shrank. */
+/** A violation that `explore` found and stored. */
 export interface ExploreFinding extends ShrinkResults {
   /** The checker that failed, and its reason. */
   readonly violation: Violation;
@@ -29,6 +29,8 @@ export interface ExploreFinding extends ShrinkResults {
   readonly foundAfterS: number;
   /** The command for the run in which the violation was found. */
   readonly reproduce: string;
+  /** Set if the search has not shrunk it, so that `shrunk` is the whole run. */
+  readonly isUnshrunk?: true;
 }
 
 /** The result of `explore`. */
@@ -69,7 +71,7 @@ export interface ExploreResults {
   readonly errorsWithoutFaults?: readonly (ErrorWithoutFault & { readonly reproduce: string })[];
   /** The workloads of the target's services that the search left out. Absent if there is none. */
   readonly skippedWorkloads?: readonly SkippedWorkload[];
-  /** The first violation, followed by a broken invariant if there is one. With `keepGoing`, one of each kind. */
+  /** Every kind of violation that the search saw, with lost or wrong data first. */
   readonly findings: readonly ExploreFinding[];
   /** Whether the search was aborted. */
   readonly interrupted: boolean;

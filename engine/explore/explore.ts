@@ -1,8 +1,6 @@
 /** `explore`: searches for a violation in rounds of many runs, shrinks what it finds, and stores it. */
 
-import { notDeterministic } from '../../explore/search/determinism.ts';
 import { Exploration } from '../../explore/search/exploration.ts';
-import { type Finding, isShorter } from '../../explore/search/job.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { withBothNames } from '../../harness/spec/former-names.ts';
@@ -10,7 +8,7 @@ import { receiveBroadcasts } from '../../harness/support/broadcast.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import { nodeSupportOf } from '../../runtime/sim/nodejs/node-support.ts';
-import type { LibraryOptions, Options } from '../options/table.ts';
+import type { LibraryOptions } from '../options/table.ts';
 import { type Controls, type Session, splitControls } from '../progress.ts';
 import { checkQueueable } from '../runs/run-many.ts';
 import { checkStore } from '../runs/writable.ts';
@@ -18,11 +16,11 @@ import { withCheckpoints } from '../simulator/checkpoints.ts';
 import { withRestarts } from '../simulator/restarts.ts';
 import type { Parts } from '../spec/parts.ts';
 import { type PreparedTest, prepareTest } from '../spec/prepare-test.ts';
-import { type ExploreFinding, type ExploreResults, resultsOf } from './explore-results.ts';
+import { type ExploreResults, resultsOf } from './explore-results.ts';
+import { FindingReporter } from './finding-reporter.ts';
 import { startQueuedJobs } from './queued-jobs.ts';
 import { realTimeMode } from './real-time-mode.ts';
 import { Search } from './search.ts';
-import type { SearchMode } from './search-mode.ts';
 import { storedCommandOf } from './shrink-finding.ts';
 import { simulatedMode } from './simulated-mode.ts';
 import { describeSkipped, skippedWorkloads } from './workload-trials.ts';
@@ -100,7 +98,7 @@ async function searchAndShrink(
     }
     const abortedRuns = await search.aborted.store(prepared.registry, options, session);
     const nearMisses = (await mode.storeNearMisses?.()) ?? [];
-    const findings = await shrinkFindings(search, mode, options, session);
+    const findings = await new FindingReporter(search, mode, options, session).report();
     return {
       ...resultsOf(search, findings, prepared, session.signal),
       ...(abortedRuns.length > 0 && { abortedRuns }),
@@ -111,50 +109,4 @@ async function searchAndShrink(
     stopReceiving();
     await Promise.all([...new Set([mode.workers, searchers])].map((pool) => pool.close()));
   }
-}
-
-async function shrinkFindings(
-  { exploration, foundAfterMs }: Search,
-  mode: SearchMode,
-  options: Options<'explore'>,
-  session: Session,
-): Promise<readonly ExploreFinding[]> {
-  const { keepGoing } = options;
-  const findings: ExploreFinding[] = [];
-  const reported: Finding[] = [];
-  const candidates = keepGoing ? exploration.findingsByCause : firstFindings(exploration.findings);
-  for (const [index, found] of candidates.entries()) {
-    // Storing a finding repeats its run, which can take a minute even without shrinking.
-    if (keepGoing && session.signal.aborted && !options.quiet)
-      session.emit({ type: 'notice', message: `storing finding ${index + 1} of up to ${candidates.length}` });
-    const shrunk = await mode.shrink(found, reported);
-    if (shrunk === undefined) continue;
-    const { small, stored } = shrunk;
-    reported.push(small);
-    const repeated =
-      stored.violation ?? notDeterministic(`a violation of ${found.violation.checker} did not recur`, found.spec);
-    const finding = {
-      violation: repeated.checker === 'determinism' ? repeated : found.violation,
-      ...(found.situation && { situation: found.situation }),
-      foundAfterS: Number(((foundAfterMs.get(found) ?? 0) / 1000).toFixed(1)),
-      reproduce: storedCommandOf(found.spec, options),
-      shrunk: stored.outcome?.results ?? null,
-      schedule: stored.schedule,
-      ...(small.hitRate && { hitRate: small.hitRate }),
-    };
-    findings.push(finding);
-    session.emit({ type: 'shrunk', shrunk: { small, stored }, finding });
-  }
-  // The terminal shows an invariant first, but the results begin with its symptom.
-  return keepGoing ? findings : findings.reverse();
-}
-
-/** Returns the first finding, preceded by the shortest broken invariant. Shrinking a real run twice would take too long. */
-function firstFindings(findings: readonly Finding[]): readonly Finding[] {
-  const [first] = findings;
-  if (first === undefined || first.recording !== undefined) return findings.slice(0, 1);
-  const [broken, ...others] = findings.filter(({ violation }) => violation.checker === 'invariants');
-  if (broken === undefined) return [first];
-  const shortest = others.reduce((best, other) => (isShorter(other, best) ? other : best), broken);
-  return first === broken ? [shortest] : [shortest, first];
 }

@@ -7,10 +7,12 @@ import { checkFaults } from '../../harness/run/run.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import type { Session } from '../progress.ts';
 import { createRegistry } from '../registry.ts';
+import { scheduledTestOf } from '../runs/run-schedule.ts';
 import type { PreparedTest } from '../spec/prepare-test.ts';
 import { realShrinkMs, shrinkRealRun, storeRecording } from './real-finding.ts';
 import { RealRuns } from './real-runs.ts';
 import type { SearchMode } from './search-mode.ts';
+import { storeSchedule } from './shrink-finding.ts';
 
 /** The default duration of a search, which is enough for a few dozen runs. */
 const searchMs = 600_000;
@@ -59,6 +61,12 @@ export async function realTimeMode(prepared: PreparedTest<'explore'>, session: S
         stored.push({ kind, reason, store: results.store! });
       }
       return stored;
+    },
+    async store(finding) {
+      const { violation } = finding;
+      const outcome = await storeRecording(finding, options, session);
+      const [, schedule] = storeSchedule({ spec: scheduledTestOf(outcome), violation }, options);
+      return { outcome, history: outcome.history, schedule, violation };
     },
     async shrink(finding) {
       const run = await storeRecording(finding, options, session);

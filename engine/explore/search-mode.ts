@@ -4,7 +4,7 @@ import type { NearMiss } from '../../explore/search/near-misses.ts';
 import type { RealSpace } from '../../explore/search/real-settings.ts';
 import type { SearchSpace } from '../../explore/search/settings.ts';
 import type { Searchers, SearchPolicy } from './search.ts';
-import type { ShrunkFinding } from './shrink-finding.ts';
+import type { ShrunkFinding, StoredFinding } from './shrink-finding.ts';
 
 export interface SearchMode {
   /** Returns the settings to choose from. */
@@ -21,4 +21,6 @@ export interface SearchMode {
   storeNearMisses?(): Promise<readonly NearMiss[]>;
   /** Resolves with undefined if the finding turns out to have the cause of one that has been `reported`. */
   shrink(finding: Finding, reported: readonly Finding[]): Promise<ShrunkFinding | undefined>;
+  /** Stores a finding's run as it is. */
+  store(finding: Finding): Promise<StoredFinding>;
 }

@@ -155,6 +155,7 @@ export class Search {
         if (this.#options.queue === undefined) this.#stallDetector.expectWithin(timeoutMs);
         reports[i] = await this.#runJob(jobs[i] as Job);
         for (const finding of reports[i]?.findings ?? []) this.#noteFinding(finding);
+        for (const sighting of reports[i]?.sightings ?? []) this.foundAfterMs.set(sighting, this.#elapsedMs);
       }
     };
     // An error cancels the other jobs, which must end before the workers are closed.

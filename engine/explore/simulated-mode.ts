@@ -48,6 +48,8 @@ export async function simulatedMode(
     // A round keeps a few dozen threads busy, and a block is a few seconds of work.
     queued: { breadth: 16, jobsPerBlock: 8 },
     workers,
+    // The aborted signal skips the experiments.
+    store: (finding) => storeFinding({ ...finding, signal: AbortSignal.abort() }, registry, options, session),
     async shrink(finding, reported) {
       const cost = hasCheckpoints ? finding.cost : undefined;
       const small = await shrinkFinding({ ...finding, cost }, workers, registry, shrinkForMs, session.signal);

@@ -74,6 +74,13 @@ export class CauseSearch {
     return this.#runs++ < this.#run.runsMax ? this.#run.repeat(intervention) : inconclusive;
   }
 
+  /** A run that differs before its intervention says nothing about the failing one. */
+  #agreesUntilDelay(run: Statements, latestMs = Number.POSITIVE_INFINITY): boolean {
+    const delayed = run.steps.filter(({ isDelayed }) => isDelayed);
+    const originals = delayed.flatMap((step) => this.#failing.counterpartOf(step, run) ?? []);
+    return run.agreesWith(this.#failing, Math.min(latestMs, ...[...delayed, ...originals].map(startOf)));
+  }
+
   /** Any delay may hide a race by chance, so the failure must also survive the same delay just after the statement. */
   async #tryConflict({ pairs, exclusion }: SuspectedConflict): Promise<Cause | undefined> {
     const swapped = await this.#repeat({ ...exclusion, isControl: false });
@@ -86,6 +93,7 @@ export class CauseSearch {
       control: new Statements(control.steps),
       places: this.#tables,
     };
+    if (![experiment.swapped, experiment.control].every((run) => this.#agreesUntilDelay(run))) return undefined;
     for (const early of new Set(pairs.map((pair) => pair.early))) {
       if (!experiment.swapped.counterpartOf(early, failing)?.isDelayed) continue;
       const conflict = confirmedConflict(
@@ -109,6 +117,7 @@ export class CauseSearch {
     if (decisive === undefined) return undefined;
     const [fault, next] = [faults[decisive.index]!, faults[decisive.index + 1]];
     const undisturbed = new Statements(decisive.passing.steps);
+    if (!undisturbed.agreesWith(this.#failing, fault.atMs)) return undefined;
     const failing = this.#failing.withCallersFrom(undisturbed);
     const interruption = fault.kind === 'crash' ? await this.#tryCrash(fault, failing, undisturbed) : undefined;
     const isHitByFault = (step: Step): boolean => {
@@ -147,7 +156,8 @@ export class CauseSearch {
         fromMs: crash.atMs,
         crash: place,
       });
-      return run.steps.some(({ isDelayed }) => isDelayed) ? run : inconclusive;
+      const hasCrashed = run.steps.some(({ isDelayed }) => isDelayed);
+      return hasCrashed && this.#agreesUntilDelay(new Statements(run.steps), crash.atMs) ? run : inconclusive;
     };
     // The moved crash is also shorter, so it must still cause the failure at the original place.
     if (!(await crashAt(done, false)).hasPassed || !(await crashAt(done, true)).hasFailed) return undefined;

@@ -106,3 +106,36 @@ test('moves a triggered crash no further back than the previous fault, and keeps
     { timesMs: [1049, 1049, 2000, 3000], longerMs: 0 },
   ]);
 });
+
+test.each([
+  ['another operation', (step) => ({ ...step, text: 'unlink /other' })],
+  ['another time', (step) => ({ ...step, sentNs: step.sentNs + 1 })],
+])('quotes no run that has %s before the crash', async (_, change) => {
+  const { window } = await windowOf(triggered, 50, 50, (run) => ({
+    ...run,
+    steps: run.steps.with(3, change(steps[3])),
+  }));
+  expect(window).toMatchObject({ before: undefined, earlier: undefined, later: undefined });
+});
+
+test('finds the next operation if a crash dates the steps of its event back', async () => {
+  const eventNs = steps[48].sentNs;
+  const repeat = async (spec) => {
+    const [{ at, fault, trigger }] = entriesOf(spec);
+    const count = steps.findIndex(({ text }) => `io:${text}` === trigger) + 1;
+    const made =
+      count === 0 ? steps : steps.slice(0, count).map((step) => ({ ...step, sentNs: Math.min(step.sentNs, eventNs) }));
+    return {
+      steps: made,
+      faults: [{ at: count === 0 ? at : eventNs, fault }],
+      hasFailed: count === 51,
+      hasPassed: count !== 51,
+    };
+  };
+  const spec = withScheduleOf(defaultSpec('etcd', 'set', 1, 3), [triggered]);
+  expect(await findCrashWindow(spec, await repeat(spec), repeat)).toMatchObject({
+    before: nameOf(51),
+    earlier: { distance: 1, passes: true },
+    later: { distance: 1, passes: true },
+  });
+});

@@ -8,7 +8,7 @@ import { type TimedFault, writeTimedFault } from '../../harness/schedule/fault-s
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { nsPerMs, nsPerS } from '../../history/time-units.ts';
 import { entriesOf, withScheduleOf } from '../search/site-schedules.ts';
-import type { Repeat, RepeatedRun, SteppedRun } from './experiments.ts';
+import type { Repeat, SteppedRun } from './experiments.ts';
 import { logTextOf, rareLogsOf, textLengthMax } from './unusual-logs.ts';
 
 interface Crash {
@@ -22,6 +22,8 @@ interface Crash {
 }
 
 const distanceMax = 128;
+/** A crash cannot land after every step, because one call may make several. */
+const missesMax = 3;
 const lookAheadNs = nsPerS;
 const lastLogsMax = 4;
 
@@ -29,6 +31,20 @@ const textOf = ({ text }: ProgramStep): string => shortened(text, textLengthMax)
 
 const fileStepsOf = ({ steps }: SteppedRun, node: string): readonly ProgramStep[] =>
   steps.filter(({ kind, from }) => kind === 'file' && from === node);
+
+/**
+ * Returns the step of another run that is the last one before a crash, or undefined unless the node has made the same file
+ * operations in both runs up to it. A crash within a program's event dates that event's steps back to its own time.
+ */
+function counterpartOf({ step, atNs }: Crash, crashed: SteppedRun, other: SteppedRun): ProgramStep | undefined {
+  const [own, others] = [fileStepsOf(crashed, step.from), fileStepsOf(other, step.from)];
+  const made = own.slice(0, own.indexOf(step) + 1);
+  const isSame = (one: ProgramStep, another: ProgramStep | undefined): boolean =>
+    another !== undefined &&
+    one.sentNs === Math.min(another.sentNs, atNs) &&
+    (one.text === another.text || siteNamesOf(one)[0] === siteNamesOf(another)[0]);
+  return made.every((each, index) => isSame(each, others[index])) ? others[made.length - 1] : undefined;
+}
 
 /** Returns the crash of a schedule's entry, if a file operation has triggered it, or if it hits one node at a fixed time. */
 function crashOf(run: SteppedRun, { at, fault: { f }, trigger }: TimedFault, index: number): Crash | undefined {
@@ -74,12 +90,15 @@ class CrashWindowSearch {
     const preceding = own.slice(0, own.indexOf(step)).filter(({ sentNs }) => sentNs >= this.#earliestNs);
     const delayedNs = atNs + lookAheadNs;
     const delayed = await this.#repeat(this.#withCrash({ at: delayedNs }, delayedNs));
+    const counterpart = delayed && counterpartOf(this.#crash, this.#failing, delayed);
     // The last file operation before a fixed time may be long past, and then says nothing about the crash.
-    if (!isTriggered && !(delayed?.hasPassed && (await this.#crashAfter(step, this.#failing))?.hasFailed))
+    if (
+      !isTriggered &&
+      !(counterpart && delayed.hasPassed && (await this.#crashAfter(step, this.#failing)) === 'fails')
+    )
       return undefined;
-    const following = (delayed ? fileStepsOf(delayed, node) : []).filter(
-      ({ sentNs }) => sentNs > atNs && sentNs < delayedNs,
-    );
+    const uninterrupted = delayed ? fileStepsOf(delayed, node).filter(({ sentNs }) => sentNs < delayedNs) : [];
+    const following = counterpart ? uninterrupted.slice(own.indexOf(step) + 1) : [];
     const earlier = await this.#moveAlong(preceding.toReversed(), this.#failing);
     const later = delayed && (await this.#moveAlong(following, delayed));
     const { steps } = this.#failing;
@@ -100,35 +119,44 @@ class CrashWindowSearch {
 
   /** Moves the crash along some steps of a run. It doubles the distance until the violation disappears, and then bisects. */
   async #moveAlong(targets: readonly ProgramStep[], source: SteppedRun): Promise<MovedCrash | undefined> {
-    const furthest = Math.min(targets.length, distanceMax);
+    const reachable = targets.slice(0, distanceMax);
     let failing: MovedCrash | undefined;
     let passing: MovedCrash | undefined;
-    for (;;) {
-      const failsAt = failing?.distance ?? 0;
-      const distance = passing ? (failsAt + passing.distance) >> 1 : Math.min(furthest, Math.max(1, 2 * failsAt));
-      if (distance === failsAt) break;
-      const target = targets[distance - 1]!;
-      const run = await this.#crashAfter(target, source);
-      if (run === undefined || !(run.hasPassed || run.hasFailed)) break;
-      const moved = { distance, operation: textOf(target), atNs: target.sentNs, passes: run.hasPassed };
-      if (run.hasPassed) passing = moved;
-      else failing = moved;
+    const placeOf = ({ distance }: MovedCrash): number => reachable.indexOf(targets[distance - 1]!) + 1;
+    for (let misses = 0; misses <= missesMax; ) {
+      const failsAt = failing ? placeOf(failing) : 0;
+      const place = passing ? (failsAt + placeOf(passing)) >> 1 : Math.min(reachable.length, Math.max(1, 2 * failsAt));
+      if (place === failsAt) break;
+      const target = reachable[place - 1]!;
+      const outcome = await this.#crashAfter(target, source);
+      if (outcome === 'inconclusive') break;
+      const moved = { distance: targets.indexOf(target) + 1, operation: textOf(target), atNs: target.sentNs };
+      if (outcome === 'passes') passing = { ...moved, passes: true };
+      else if (outcome === 'fails') failing = { ...moved, passes: false };
+      else {
+        reachable.splice(place - 1, 1);
+        misses++;
+      }
     }
     return passing ?? failing;
   }
 
-  /** Resolves with undefined unless the crash has really followed this step. */
-  async #crashAfter(target: ProgramStep, source: SteppedRun): Promise<RepeatedRun | undefined> {
+  /** The run passes or fails only if it agrees with `source` up to this step, and the crash has really followed the step. */
+  async #crashAfter(target: ProgramStep, source: SteppedRun): Promise<'passes' | 'fails' | 'misses' | 'inconclusive'> {
     const [site] = siteNamesOf(target);
+    const { index } = this.#crash;
     const previous = source.steps.findLast(
       (each) => each.kind === 'file' && each.sentNs < target.sentNs && matchesSite(siteNamesOf(each), site),
     );
     const at = Math.max(this.#earliestNs, target.sentNs - triggerLeadNs, (previous?.sentNs ?? -1) + 1);
     const spec = this.#withCrash({ at, trigger: `io:${site}` }, target.sentNs);
     const run = await this.#repeat(spec);
-    const { index } = this.#crash;
-    const { step } = (run && crashOf(run, entriesOf(spec)[index]!, index)) ?? {};
-    return step?.from === target.from && step.sentNs === target.sentNs ? run : undefined;
+    const crash = run && crashOf(run, entriesOf(spec)[index]!, index);
+    const reached = crash && counterpartOf(crash, run, source);
+    if (run === undefined || reached === undefined) return 'inconclusive';
+    if (reached !== target) return 'misses';
+    if (run.hasPassed) return 'passes';
+    return run.hasFailed ? 'fails' : 'inconclusive';
   }
 
   /** Moves the rest of the schedule along with a later crash, so that the outage keeps its length. */

@@ -18,7 +18,7 @@ const checkersWithRules = [
   ...properties.filter(({ hasSeparateKinds }) => hasSeparateKinds).map(({ checker }) => checker({}).name),
 ];
 
-export const symptomOf = ({ violation: { checker, kind } }: Finding): string =>
+export const symptomOf = ({ violation: { checker, kind } }: Pick<Finding, 'violation'>): string =>
   checkersWithRules.includes(checker) ? `${checker} ${kind}` : checker;
 
 const interruptions: readonly FaultName[] = [

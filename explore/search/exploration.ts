@@ -41,6 +41,7 @@ import { chooseRealRun, type RealSpace } from './real-settings.ts';
 import { ScenarioTally } from './scenario-tally.ts';
 import { chooseLongRun, chooseShortRun, crossover, isShortRun, type SearchSpace } from './settings.ts';
 import type { SiteCoverage } from './site-faults.ts';
+import { ViolationKinds } from './violation-kinds.ts';
 
 const longRunsPerRound = 12;
 const shortJobsPerLongRun = 2;
@@ -114,6 +115,7 @@ export class Exploration {
   /** The first error without a fault of each kind. */
   readonly errors: RunError[] = [];
   readonly unmodelled = new UnmodelledFeatures();
+  readonly kinds = new ViolationKinds();
   readonly scenarios = new ScenarioTally();
   /** Absent unless the nodes are simulated programs. */
   readonly #programs: ProgramRuns | undefined;
@@ -227,6 +229,7 @@ export class Exploration {
   }
 
   #recordFindings(spec: TestSpec, report: JobReport): void {
+    this.kinds.record(report);
     if (this.#programs !== undefined) this.#causes.record(report, this.#programs.firedIn(spec));
     for (const finding of report.findings) {
       const name = findingKeyOf(finding, report);

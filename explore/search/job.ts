@@ -28,7 +28,7 @@ import type { Progress } from './exploration.ts';
 import type { RecordedNearMiss } from './near-misses.ts';
 import { QuickRuns } from './quick-runs.ts';
 import type { Recording } from './real-job.ts';
-import { invariantViolationOf, isSameViolation, type Violation, violationOf } from './violation.ts';
+import { allViolationsOf, invariantViolationOf, isSameViolation, type Violation, violationOf } from './violation.ts';
 import { ServiceDelay } from './warm-up.ts';
 
 export interface Job {
@@ -135,6 +135,8 @@ export interface JobReport extends Counts, Pick<Progress, 'faults' | 'versions' 
   readonly abort?: Abort;
   /** The first finding of each checker. */
   readonly findings: readonly Finding[];
+  /** The first run with each kind of violation, even if that run has a worse one. Absent if there is none. */
+  readonly sightings?: readonly Finding[];
 }
 
 /** Runs a spec in memory. Errors thrown by the target propagate. */
@@ -163,6 +165,7 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
   const isShort = spec.nemesis.includes('any-order') && wanted === undefined;
   const quickRuns = isShort ? new QuickRuns(spec, registry) : undefined;
   const findings = new Map<string, Finding>();
+  const sightings: Finding[] = [];
   const checkInterval = spec.simulator === undefined ? determinismCheckInterval : repeatOneIn;
   const collectsCoverage = spec.simulator !== undefined && wanted === undefined;
   let sites: readonly IoSite[] | undefined;
@@ -203,6 +206,9 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     const violation = wanted?.checker === 'invariants' ? broken : outcome.violation;
     if (quickResult !== undefined && violation === undefined) quickRuns?.recordFalseAlarm();
     if (violation === undefined || (wanted !== undefined && !isSameViolation(wanted, violation))) continue;
+    for (const seen of 'results' in outcome && wanted === undefined ? allViolationsOf(outcome.results) : [])
+      if (!sightings.some((known) => isSameViolation(seen, known.violation)))
+        sightings.push({ spec: each, violation: seen });
     const shouldExtend = isShort && violation.checker === 'invariants' && extensions++ < extensionsMax;
     const finding = (shouldExtend ? await extendUntilVisible(each, perform) : undefined) ?? {
       spec: each,
@@ -225,6 +231,7 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     ...(sites && { sites, injected }),
     ...(serviceDelay && { serviceDelayMs: serviceDelay.ms(sums.unknown > 0), latencyMs: serviceDelay.latencyMs }),
     ...(suspect && { suspect }),
+    ...(sightings.length > 0 && { sightings }),
     findings: [...findings.values()].map((finding) => ({ ...finding, ...(situation && { situation }) })),
   };
 }

@@ -29,7 +29,7 @@ import {
 } from './job.ts';
 import { recoveryMsOf, suspicionOf } from './near-misses.ts';
 import { withRecordedFaults } from './recorded-faults.ts';
-import { type Violation, violationOf } from './violation.ts';
+import { allViolationsOf, type Violation, violationOf } from './violation.ts';
 
 /** A finished run as plain JSON. */
 export interface Recording {
@@ -65,7 +65,13 @@ export async function runRealJob({ spec, wanted, unscaledOpTimeoutMs }: Job, per
   if ('inconclusiveRuns' in run) return run;
   const { results, history, finding } = run;
   const times = { failoverMs: failoverMsOf(spec, history, results.nodeChanges), recoveryMs: recoveryMsOf(results) };
-  const report = (...findings: readonly Finding[]): JobReport => ({ runs: 1, ...tally.sums(), ...times, findings });
+  const report = (...findings: readonly Finding[]): JobReport => ({
+    runs: 1,
+    ...tally.sums(),
+    ...times,
+    findings,
+    sightings: findings.flatMap(sightingsIn),
+  });
   tally.addFullRun(spec, results, run.features);
   if (finding === undefined) {
     const suspicion = wanted === undefined ? suspicionOf(results) : undefined;
@@ -97,6 +103,12 @@ export async function runRealJob({ spec, wanted, unscaledOpTimeoutMs }: Job, per
   const nearMiss = { kind: 'not-repeated', reason: `${checker}: ${reason}`, spec, recording: run.record() } as const;
   return { ...report(), nearMiss };
 }
+
+/** Returns the other violations of a finding's run. Those that depend on speed would need a confirmation. */
+const sightingsIn = (finding: Finding): readonly Finding[] =>
+  allViolationsOf(finding.recording!.results)
+    .filter(({ checker }) => checker !== finding.violation.checker && !timingCheckers.has(checker))
+    .map((violation) => ({ ...finding, violation }));
 
 interface Attempt extends RunOutcome {
   readonly features: readonly string[];

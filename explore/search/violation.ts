@@ -7,6 +7,7 @@ import type { AssertionsVerdict } from '../../harness/results/assertions.ts';
 import { errorsChecker, kindOfError } from '../../harness/results/errors-without-faults.ts';
 import type { Results } from '../../harness/results/results.ts';
 import type { NodeExit } from '../../harness/run/interfaces.ts';
+import { startUpChecker } from '../../harness/run/start-up.ts';
 
 /** A violation that `explore` found. */
 export interface Violation {
@@ -29,13 +30,25 @@ export interface Violation {
 /** The checkers that examine liveness or internal state. All others examine the replies that clients received. */
 const internalCheckers = new Set(['invariants', 'recovery', 'availability', 'nodes', 'convergence']);
 
+/** These checkers are not internal, but say nothing about the data either. */
+const otherCheckers = new Set(['thresholds', 'determinism', 'holds', errorsChecker, startUpChecker]);
+
+const isAboutReplies = (checker: string): boolean => !internalCheckers.has(checker) && !otherCheckers.has(checker);
+
+/** Ranks lost or wrong data lowest, then diverged replicas, then whatever else clients can observe. */
+export function rankOf({ checker, isVisible }: Violation): number {
+  if (isAboutReplies(checker)) return 0;
+  if (checker === 'convergence') return 1;
+  return isVisible ? 2 : 3;
+}
+
 /** Whether the verdict says that clients went unserved for too long. */
 const isOutage = (checker: string, verdict: Verdict): boolean =>
   checker === 'availability' ||
   (checker === 'recovery' && ((verdict as Partial<RecoveryVerdict>).notRecovered ?? []).length > 0);
 
 /**
- * Returns the violation of a run, preferring one that clients can observe. Returns undefined if there is none. Known
+ * Returns the violation of a run, preferring wrong data, and then an outage. Returns undefined if there is none. Known
  * limitations are ignored unless `includeLimitations` is set.
  */
 export function violationOf(results: Results, includeLimitations = false): Violation | undefined {
@@ -44,7 +57,13 @@ export function violationOf(results: Results, includeLimitations = false): Viola
   // A program fails `stats` if some kind of op never succeeded, as any program does in a short enough run.
   const violated = Object.keys(checkers).filter((name) => checkers[name]?.valid === false && name !== 'stats');
   const outage = violated.find((name) => isOutage(name, checkers[name] as Verdict));
-  const checker = violated.find((name) => !internalCheckers.has(name)) ?? outage ?? violated[0];
+  const divergence = violated.find((name) => name === 'convergence');
+  const checker =
+    violated.find(isAboutReplies) ??
+    divergence ??
+    violated.find((name) => !internalCheckers.has(name)) ??
+    outage ??
+    violated[0];
   if (checker === undefined) return undefined;
   const verdict = checkers[checker] as Verdict;
   const { reason = '', message } = verdict;
@@ -61,6 +80,12 @@ export function violationOf(results: Results, includeLimitations = false): Viola
     ...(hasHalfOpenConnection && { hasHalfOpenConnection }),
   };
 }
+
+/** Returns a violation for each checker that the run has failed, or none if all are known limitations. */
+export const allViolationsOf = (results: Results): readonly Violation[] =>
+  Object.entries(results.checkers).flatMap(
+    ([name, verdict]) => violationOf({ ...results, checkers: { [name]: verdict } }) ?? [],
+  );
 
 /** With `--strict`, an error without a fault makes a run unknown, but it is a finding of a search. */
 function strictErrorOf({ checkers, errorsWithoutFaults: [first] = [] }: Results): Violation | undefined {

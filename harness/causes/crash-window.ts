@@ -18,7 +18,7 @@ export interface CrashWindow {
   readonly atNs: number;
   /** The node's last file operation before the crash. */
   readonly after: string;
-  /** The one that it makes next if the crash comes later. Absent if it makes none within a second. */
+  /** The one that it makes next if the crash comes later. Absent if it makes none within a second, or if that run differs earlier. */
   readonly before?: string | undefined;
   /** The nearest earlier crash that was seen to pass, or else the furthest that was tried. Absent if no experiment was conclusive. */
   readonly earlier?: MovedCrash | undefined;

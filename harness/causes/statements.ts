@@ -152,6 +152,17 @@ export class Statements {
     return this.#identicalTo(step) ?? this.#series.get(seriesOf(step))?.[run.repeatOf(step)];
   }
 
+  /** Whether both runs have sent the same statements before a time. */
+  agreesWith(other: Statements, beforeMs: number): boolean {
+    const sentIn = ({ all }: Statements): string =>
+      all
+        .filter((step) => startOf(step) < beforeMs)
+        .map(({ node, text }) => `${node} ${text}`)
+        .sort()
+        .join('\n');
+    return sentIn(this) === sentIn(other);
+  }
+
   /** Returns this run with the callers that only another one knows, because it has the responses that a fault has lost here. */
   withCallersFrom(other: Statements): Statements {
     const completed = (step: Step): Step => {

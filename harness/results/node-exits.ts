@@ -1,10 +1,11 @@
 /** Checks the nodes that exited without being killed. That is a failure even if no client noticed, unless the target accepts it. */
 import type { Verdict } from '../../checkers/checker.ts';
 import { unreachablePeriods } from '../../checkers/properties/majorities.ts';
+import { plural } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
-import { nsPerMs } from '../../history/time-units.ts';
+import { nsAsSeconds, nsPerMs } from '../../history/time-units.ts';
 import { quoteLog } from '../diagnostics/log-tail.ts';
-import type { NodeExit } from '../run/interfaces.ts';
+import type { DiskExcuse, ExcusedExit, NodeExit } from '../run/interfaces.ts';
 import type { Test } from '../spec/resolved-test.ts';
 import { databaseOfNode } from '../systems/databases.ts';
 
@@ -48,4 +49,21 @@ function wasUnavailable(dependency: string, { node, time }: NodeExit, history: H
   return unreachablePeriods(history, node, dependency).some(
     ({ fromNs, toNs }) => fromNs <= time && time <= toNs + exitDelayNsMax,
   );
+}
+
+const excusePhrases: Readonly<Record<DiskExcuse, string>> = {
+  'disk-error': 'after a disk error',
+  'damaged-files': 'with damaged files',
+  'incomplete-writes': 'while recovering from a failed or torn write',
+};
+const listedExitsMax = 3;
+
+/** Returns a warning if there are such exits, because any of them may have had another reason. */
+export function describeExcusedExits(exits: readonly ExcusedExit[] = []): readonly string[] {
+  if (exits.length === 0) return [];
+  const listed = exits
+    .slice(0, listedExitsMax)
+    .map(({ node, time, excuse }) => `${node} at ${nsAsSeconds(time, 1)} ${excusePhrases[excuse]}`);
+  const more = exits.length > listed.length ? `, and ${exits.length - listed.length} more` : '';
+  return [`Disk faults excused ${plural(exits.length, 'exit')}: ${listed.join(', ')}${more}.`];
 }

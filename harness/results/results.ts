@@ -36,6 +36,7 @@ import { type Activity, testsApplication } from './activity.ts';
 import { type ErrorWithoutFault, errorsChecker, warningsOfErrors } from './errors-without-faults.ts';
 import { describeHalfOpen, type HalfOpenConnection } from './half-open.ts';
 import { type Load, loadOf, overloadWarnings } from './load.ts';
+import { describeExcusedExits } from './node-exits.ts';
 import { type SkippedCheck, skippedChecksOf } from './skipped-checks.ts';
 import { countClientOps, gapsOf, type Tested, testedBy } from './tested.ts';
 import { describeUnmodelled, type UnmodelledFeature } from './unmodelled.ts';
@@ -305,6 +306,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     ...warningsOfErrors(errors),
     ...(execution.databaseWarnings ?? []),
     ...caveats,
+    ...describeExcusedExits(execution.excusedExits),
     ...describeHalfOpen(halfOpenConnections),
   ];
   return resultsWithBothNames({

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { describeSkipped, skippedChecksOf } from './skipped-checks.ts';
+import { describeSkipped, skippedChecksOf, skipsMore } from './skipped-checks.ts';
 
 const skippedIn = (runtime, system, { execution = {}, checkers = {} } = {}) =>
   skippedChecksOf({ spec: { runtime }, system: { invariants: [], ...system } }, execution, checkers).map(
@@ -28,12 +28,33 @@ test.each([
   expect(skippedIn('sim', { kind: 'server', raftTerms: true }, { execution: { termPolls } })).toEqual(skipped);
 });
 
+const leftOut = (fields, execution, checkers = {}) =>
+  skippedChecksOf(
+    { nodeIds: ['n1', 'n2', 'n3'], system: { kind: 'server', invariants: [], ...fields } },
+    execution,
+    checkers,
+  ).flatMap(({ nodes }) => nodes);
+
 test.each([
-  [undefined, ['digests']],
-  [{ comparedDigests: 0 }, ['digests']],
-  [{ comparedDigests: 2 }, []],
-])('with the convergence %j, a server skips %j', (convergence, skipped) => {
-  expect(skippedIn('sim', { kind: 'server', digests() {} }, { checkers: { convergence } })).toEqual(skipped);
+  ['777', {}, []],
+  ['577', {}, ['n1']],
+  ['567', {}, ['n1', 'n2', 'n3']],
+  ['55777', {}, ['n1', 'n2']],
+  ['77', { n3: 'down', n4: 'omitted' }, ['n3', 'n4']],
+])('digests at the positions %s, without %j, leave out %j', (positions, withoutDigest, nodes) => {
+  const digests = [...positions].map((position, i) => ({ node: `n${i + 1}`, position }));
+  expect(leftOut({ digests() {} }, { digests, withoutDigest })).toEqual(nodes);
+});
+
+test('a node without a compared final read is named', () => {
+  expect(leftOut({}, {}, { convergence: { comparedNodes: ['n1', 'n3'] } })).toEqual(['n2']);
+});
+
+test('skipped checks are compared by their names and nodes', () => {
+  const without = (...nodes) => [{ check: 'digests', nodes }];
+  expect(skipsMore(without('n1'), [{ check: 'raftTerms' }])).toBe(true);
+  expect(skipsMore(without('n1'), without('n2'))).toBe(true);
+  expect(skipsMore(without('n1'), without('n1', 'n2'))).toBe(false);
 });
 
 test('a run that did not start lists no skipped check', () => {

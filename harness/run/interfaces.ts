@@ -164,6 +164,13 @@ export interface NodeExit {
   readonly log: readonly string[];
 }
 
+export type DiskExcuse = 'disk-error' | 'damaged-files' | 'incomplete-writes';
+
+/** An exit that is not a violation, because a disk fault had affected the node. */
+export interface ExcusedExit extends Pick<NodeExit, 'time' | 'node'> {
+  readonly excuse: DiskExcuse;
+}
+
 /** A failure of a Maelstrom program, such as exiting or writing a line that is not a message. */
 export interface ProgramFailure {
   readonly time: number;
@@ -264,8 +271,14 @@ export interface Execution {
   readonly termPolls?: readonly TermPoll[];
   /** The replicas' digests at the end of the run. Present only if the target reported them. */
   readonly digests?: readonly ReplicaDigest[];
+  /** Set if the target declares `equalPositions`, but had settled with the different positions of `digests`. */
+  readonly hasSettledApart?: boolean;
+  /** The reason for each replica that is not among `digests`. */
+  readonly withoutDigest?: Readonly<Record<string, 'down' | 'paused' | 'removed' | 'omitted' | 'failed' | 'alone'>>;
   /** In time order. Absent if an unexpected exit aborts the run in this runtime. */
   readonly exits?: readonly NodeExit[];
+  /** In time order. They are not among `exits` or `misdeeds`. Absent if there are none. */
+  readonly excusedExits?: readonly ExcusedExit[];
   /** In time order. Present only for Maelstrom programs. */
   readonly misdeeds?: readonly ProgramFailure[];
   /** Absent if no diagram was requested or the runtime cannot see messages. */

@@ -207,7 +207,8 @@ function checkRun(test: Test, history: History, execution: Execution, interrupte
     verdicts.scenario = withCoverage(verdicts.scenario, execution.scenario, test.spec, history);
   const invariants = checkInvariants(test, execution);
   if (invariants !== undefined) verdicts.invariants = invariants;
-  if (execution.digests !== undefined) verdicts.convergence = withDigests(verdicts.convergence, execution.digests);
+  if (execution.digests !== undefined)
+    verdicts.convergence = withDigests(verdicts.convergence, execution.digests, execution.hasSettledApart);
   if (verdicts.recovery?.valid === false) verdicts.recovery = withPositions(verdicts.recovery, execution.digests ?? []);
   if (execution.assertions !== undefined) {
     const verdict = checkAssertions(execution.assertions);
@@ -220,6 +221,8 @@ function checkRun(test: Test, history: History, execution: Execution, interrupte
   if (execution.finalChecks !== undefined) verdicts['final-checks'] = execution.finalChecks;
   if (execution.exits !== undefined) verdicts.nodes = checkExits(execution.exits, test, history);
   if (execution.misdeeds !== undefined) verdicts.nodes = checkProgramFailures(execution.misdeeds);
+  if (execution.excusedExits !== undefined)
+    verdicts.nodes = { valid: true, ...verdicts.nodes, excusedExits: execution.excusedExits.length };
   if (verdicts.stats?.ok === 0 && verdicts.nodes?.valid !== false) {
     verdicts.stats = withLastLines(verdicts.stats, execution.lastLines);
   }

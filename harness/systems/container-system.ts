@@ -502,6 +502,11 @@ export interface ContainerSystem extends ThirdPartySystem {
    * Digests that differ at the same position, in three calls, violate `convergence`. Omit a node that has no digest.
    */
   digests?(endpoints: readonly Endpoint[], signal: AbortSignal): Promise<readonly ReplicaDigest[]>;
+  /**
+   * Declares that all replicas have reached the same position whenever `settled` is true. If their `digests` then stay at different
+   * positions, that violates `convergence`.
+   */
+  readonly equalPositions?: boolean;
   /** Enables the `membership` nemesis. Omit it if the membership is static. */
   readonly membership?: SystemMembership;
   /** Enables the `operation` nemesis. The target's guarantees must hold while any of them runs. */

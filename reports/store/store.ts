@@ -17,7 +17,7 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { getOrInsert } from '../../checkers/group-by.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
@@ -308,6 +308,10 @@ function updateLatestLink(storeDir: string, target: string): void {
     if (!['EPERM', 'ENOTSUP', 'ENOSYS'].includes(errorCode(error) ?? '')) throw error;
   }
 }
+
+/** Makes `store/latest` link to an earlier run of the store. */
+export const makeLatest = (storeDir: string, path: string): void =>
+  updateLatestLink(storeDir, relative(storeDir, path));
 
 /** Creates a run's folder and test.json, and opens its history. Throws StoreNotWritable. */
 export function createRun(storeDir: string, origin: RunOrigin, write: WriteBytes = writeBytes): StoredRun {

@@ -5,7 +5,7 @@ import { getOrInsert } from '../../checkers/group-by.ts';
 import { requestLog } from '../../harness/recording/program-steps.ts';
 import type { ScenarioCounts } from '../../harness/results/activity.ts';
 import { AssertionLog, assertionPrefix, coverageOf } from '../../harness/results/assertions.ts';
-import type { Execution, Journal, NodeChange } from '../../harness/run/interfaces.ts';
+import type { ExcusedExit, Execution, Journal, NodeChange } from '../../harness/run/interfaces.ts';
 import { PostgresLogMask } from '../../harness/secrets/sql-secrets.ts';
 import type { RealNode } from './real-nodes.ts';
 
@@ -16,6 +16,7 @@ export class Observer {
   readonly #journal: Journal;
   readonly #coveragePoints = new Map<string, number>();
   readonly #nodeChanges: NodeChange[] = [];
+  readonly #excusedExits: ExcusedExit[] = [];
   readonly #lastChange = new Map<string, NodeChange>();
   readonly #logMasks = new Map<string, PostgresLogMask>();
   #begunNs: number | undefined;
@@ -62,6 +63,10 @@ export class Observer {
     this.#journal.nodeChanged?.(change);
   }
 
+  exitExcused({ id: node, diskHealth: { excuse, hasLostPower } }: RealNode<unknown>): void {
+    if (excuse !== undefined && !hasLostPower) this.#excusedExits.push({ time: this.now(), node, excuse });
+  }
+
   observed(): Omit<Execution, 'duration'> {
     const reached = coverageOf(this.assertions.assertions).flatMap(([name, isReached]) =>
       isReached ? [[name, 1] as const] : [],
@@ -70,6 +75,7 @@ export class Observer {
       coveragePoints: Object.fromEntries([...this.#coveragePoints, ...reached].sort(([a], [b]) => (a < b ? -1 : 1))),
       nodeChanges: [...this.#nodeChanges],
       brokenInvariants: [],
+      ...(this.#excusedExits.length > 0 && { excusedExits: [...this.#excusedExits] }),
       ...this.asserted(),
     };
   }

@@ -1,25 +1,18 @@
 /** The parts that clusters on pipes and in pods share: their nodes, node faults, and the failure that ends a run. */
 
 import type { ClusterView, NodeState } from '../../harness/generators/generator.ts';
-import { type Fault, type FaultName, faultsWhere } from '../../harness/spec/fault.ts';
+import type { Fault } from '../../harness/spec/fault.ts';
 import type { Test } from '../../harness/spec/resolved-test.ts';
 import { isUpgrade, Versions } from '../rollout.ts';
 import { type FaultyNode, injectIntoNodes } from './node-faults.ts';
-import { nodeIn, type ObservedNode, primariesIn, stateIn } from './real-nodes.ts';
+import { nodeIn, primariesIn, type RealNode, stateIn } from './real-nodes.ts';
 
-/** The faults that make a node's reads or writes fail, so that it may crash. Ignored syncs fail nothing. */
-const damagingFaults: ReadonlySet<FaultName> = new Set<FaultName>([
-  ...faultsWhere(({ family, loses }) => family === 'disk' && loses !== undefined).filter((f) => f !== 'ignored-fsync'),
-  'torn-write',
-]);
-
-export abstract class RealCluster<Node extends ObservedNode & FaultyNode> implements ClusterView {
+export abstract class RealCluster<Node extends RealNode<unknown> & FaultyNode> implements ClusterView {
   readonly nodeIds: readonly string[];
   /** Rejects when the run cannot continue, and never resolves. */
   readonly failure: Promise<never>;
   protected nodes: ReadonlyMap<string, Node> = new Map();
   readonly #versions: Versions;
-  readonly #damaged = new Set<string>();
   #failed: Error | undefined;
   #rejectFailure: (error: Error) => void = () => {};
 
@@ -39,10 +32,6 @@ export abstract class RealCluster<Node extends ObservedNode & FaultyNode> implem
 
   primaries(): readonly string[] {
     return primariesIn(this.nodes);
-  }
-
-  isDamaged({ id }: Node): boolean {
-    return this.#damaged.has(id);
   }
 
   /** Throws if the run cannot continue. */
@@ -70,9 +59,10 @@ export abstract class RealCluster<Node extends ObservedNode & FaultyNode> implem
       for (const id of nodes) await this.upgrade(nodeIn(this.nodes, id), test);
       return fault.f === 'upgrade' ? { ...fault, nodes } : fault;
     }
-    if ('nodes' in fault && damagingFaults.has(fault.f)) for (const id of fault.nodes) this.#damaged.add(id);
     const done = await injectIntoNodes(fault, this.nodes);
     if (done === undefined) throw new Error(`cannot inject ${fault.f} into these nodes`);
+    if (done.f === 'truncate' || done.f === 'bitflip')
+      for (const id of done.nodes) nodeIn(this.nodes, id).diskHealth.record('damage');
     return done;
   }
 }

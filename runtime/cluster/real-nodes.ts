@@ -1,6 +1,7 @@
 /** The state of the nodes in a real-time cluster, as the nemesis and the reports see it. */
 import type { NodeState } from '../../harness/generators/generator.ts';
 import type { NodeStatus } from '../host/wire.ts';
+import { DiskHealth } from './disk-health.ts';
 
 /** The state of a node that ftest starts, across its incarnations. */
 export abstract class RealNode<Incarnation> {
@@ -13,6 +14,7 @@ export abstract class RealNode<Incarnation> {
   hasCrashed = false;
   /** The status that this incarnation last reported. */
   description: NodeStatus | undefined;
+  readonly diskHealth = new DiskHealth();
 
   constructor(id: string) {
     this.id = id;
@@ -24,7 +26,24 @@ export abstract class RealNode<Incarnation> {
     return this.paused ? 'paused' : (this.description?.role ?? 'up');
   }
 
+  /** Whether a disk fault has affected the node so that it may exit, or fail to start. */
+  get isExcused(): boolean {
+    return this.diskHealth.excuse !== undefined;
+  }
+
+  protected setPaused(paused: boolean): void {
+    this.paused = paused;
+    if (paused) this.diskHealth.stopped();
+    else if (this.up) this.diskHealth.running();
+  }
+
+  protected setReady(up: boolean): void {
+    this.up = up;
+    if (up && !this.paused) this.diskHealth.running();
+  }
+
   protected endIncarnation(): void {
+    this.diskHealth.stopped();
     this.incarnation = undefined;
     this.up = false;
     this.paused = false;

@@ -13,6 +13,7 @@
  */
 
 import type { Fault } from '../../harness/spec/fault.ts';
+import type { OnDiskEffect } from '../host/disk-effect.ts';
 import { ActiveDiskFaults, type DiskFault as HostDiskFault } from '../host/disk-faults.ts';
 import { allocationModes, Disk, File, FileError, type Node } from './disk.ts';
 import type { ByteRange } from './file-content.ts';
@@ -26,6 +27,8 @@ export class FaultyDisk extends Disk {
   readonly #faults = new ActiveDiskFaults();
   /** Whether a sync has failed since the node started. */
   hasFailedSync = false;
+  onEffect: OnDiskEffect = () => {};
+  #hasMisdirectedPage = false;
   #syncsUntilHold = 0;
   #onHeld = (): void => {};
   /** When the power failed, by `performance.now()`. Undefined while the disk has power. */
@@ -61,7 +64,9 @@ export class FaultyDisk extends Disk {
 
   /** Throws ENOSPC if the disk is full and `bytes` is positive. */
   requireSpace(bytes: number): void {
-    if (this.#faults.isFull && bytes > 0) throw new FileError('ENOSPC');
+    if (!this.#faults.isFull || bytes <= 0) return;
+    this.onEffect('error');
+    throw new FileError('ENOSPC');
   }
 
   override allocate(file: File, range: ByteRange, mode: number): void {
@@ -86,13 +91,16 @@ export class FaultyDisk extends Disk {
     if (fails) {
       node.content.loseSync(range);
       this.hasFailedSync = true;
+      this.onEffect('error');
       throw new FileError('EIO');
     }
     if (nextFault === 'torn-write') {
       this.lastWritten = node;
+      this.onEffect('power-failure');
       this.#powerOff(true);
       return;
     }
+    this.#hasMisdirectedPage ||= nextFault === 'misdirect';
     super.sync(node, range, nextFault === 'misdirect');
   }
 
@@ -108,6 +116,8 @@ export class FaultyDisk extends Disk {
 
   override failPower(torn = false): void {
     this.hasFailedSync = false;
+    if (this.#hasMisdirectedPage) this.onEffect('damage');
+    if (torn && [...this.files()].some(({ content }) => !content.isSynced)) this.onEffect('torn-data');
     super.failPower(torn);
   }
 

@@ -3,6 +3,7 @@
 import { type FaultName, faultsWhere } from '../../harness/spec/fault.ts';
 import type { Test } from '../../harness/spec/resolved-test.ts';
 import { hasTriggerOn } from '../../harness/systems/server-triggers.ts';
+import type { OnDiskEffect } from '../host/disk-effect.ts';
 import type { DiskFault } from './faulty-disk.ts';
 
 export interface NodeDisk {
@@ -13,6 +14,8 @@ export interface NodeDisk {
   /** Whether syncs may have silently lost data. If so, a kill must also fail the power, to expose the loss. */
   readonly hasLostWrites: boolean;
   inject(fault: DiskFault): Promise<void>;
+  /** Sets the function that is called whenever a fault takes effect, before the node can notice that. */
+  watchEffects(onEffect: OnDiskEffect): void;
   /** Holds the nth sync from now for a moment, and calls `onHeld` when it begins. A count of 0 cancels the request. */
   holdSync?(nth: number, onHeld: () => void): Promise<void>;
   /** Makes the current contents durable. */

@@ -13,6 +13,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Fault, FaultOf } from '../../harness/spec/fault.ts';
 import type { SyncError } from '../../node-contract/node.ts';
+import type { OnDiskEffect } from './disk-effect.ts';
 
 export type DiskFault = Extract<
   Fault,
@@ -68,6 +69,12 @@ export class ActiveDiskFaults {
 export class DiskFaults extends ActiveDiskFaults {
   /** The total length of the failed writes since the last successful one. */
   #missingBytes = 0;
+  readonly #onEffect: OnDiskEffect;
+
+  constructor(onEffect: OnDiskEffect = () => {}) {
+    super();
+    this.#onEffect = onEffect;
+  }
 
   /** Appends `bytes` to a file of length `end`, subject to the active faults. Returns the number of bytes added. */
   async append(path: string, file: FileHandle, end: number, bytes: Buffer): Promise<number> {
@@ -75,6 +82,7 @@ export class DiskFaults extends ActiveDiskFaults {
     const error = this.isFull ? 'ENOSPC' : this.failsNow() ? 'EIO' : undefined;
     if (error !== undefined) {
       this.#missingBytes += bytes.length;
+      this.#onEffect('error');
       throw new DiskFailure(error);
     }
     const gap = this.#missingBytes;
@@ -83,10 +91,15 @@ export class DiskFaults extends ActiveDiskFaults {
     const nextFault = this.next;
     this.next = undefined;
     if (nextFault === 'torn-write') {
+      this.#onEffect('torn-data');
+      this.#onEffect('power-failure');
       await writeAll(file, bytes.subarray(0, bytes.length >>> 1));
       throw new Error('injected power failure during a write');
     }
-    if (nextFault === 'misdirect') await misdirect(path, end >>> 1, bytes);
+    if (nextFault === 'misdirect') {
+      this.#onEffect('damage');
+      await misdirect(path, end >>> 1, bytes);
+    }
     await writeAll(file, nextFault === 'misdirect' ? Buffer.alloc(bytes.length) : bytes);
     return gap + bytes.length;
   }

@@ -2,6 +2,7 @@
 
 import type { Body, Message } from '../../node-contract/message.ts';
 import { NodeClock } from './clock.ts';
+import { encodeDiskEffect } from './disk-effect.ts';
 import { DiskFaults } from './disk-faults.ts';
 import { type HostCallbacks, type HostOptions, NodeHost } from './host.ts';
 import {
@@ -45,7 +46,7 @@ export class HostedNode {
   readonly #program: NodeProgram;
   readonly #write: (dest: string, line: string) => void;
   readonly #clock = new NodeClock();
-  readonly #diskFaults = new DiskFaults();
+  readonly #diskFaults = new DiskFaults((effect) => process.stderr.write(`${encodeDiskEffect(effect)}\n`));
   #id = '';
   #host: NodeHost | undefined;
   /** Messages that arrived before the host finished starting. */

@@ -6,8 +6,8 @@
  * all packets, including acknowledgments, so a one-way partition stalls TCP in both directions. For state machines, the
  * host applies delays, without reordering, and clock faults. For third-party nodes, proxies in the pods apply delays
  * and connection faults, and libfaketime fakes the clocks. A kill is a SIGKILL and loses what the node had not synced. A pause stops all of a
- * node's processes. Files are damaged only while their node is down. From then on the node may crash or fail to start
- * without failing the run. Every network or process fault is verified before it is reported as done.
+ * node's processes. Files are damaged only while their node is down. `DiskHealth` decides whether a node may then exit.
+ * Every network or process fault is verified before it is reported as done.
  */
 
 import type { ClusterView } from '../../harness/generators/generator.ts';
@@ -141,9 +141,10 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
   }
 
   crashed(node: PodNode, code: number): void {
-    // A node is allowed to exit if its files are damaged.
-    if (this.#stopped || this.isDamaged(node) || this.#hosting.handlesExit?.(node, code)) return;
-    if (this.hasStarted) this.#hosting.crashed?.(node, code);
+    if (this.#stopped) return;
+    if (node.isExcused) this.#observer.exitExcused(node);
+    else if (this.#hosting.handlesExit?.(node, code)) return;
+    else if (this.hasStarted) this.#hosting.crashed?.(node, code);
     else this.fail(node.notReady(`exited with code ${code}`, ' before it was ready'));
   }
 

@@ -32,7 +32,6 @@ async function nodeThatEndsWith(code: number) {
   const ends: number[] = [];
   const logs: string[] = [];
   const callbacks: ClusterCallbacks = {
-    isDamaged: () => false,
     log: (_node, line) => logs.push(line),
     changed() {},
     crashed: (_node, endedWith) => ends.push(endedWith),

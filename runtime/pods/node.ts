@@ -19,8 +19,6 @@ const drainTimeoutMs = 30_000;
 export interface ClusterCallbacks {
   /** Reports the progress of a scenario. */
   readonly counted?: (counts: ScenarioCounts) => void;
-  /** Whether the node's files have been damaged, in which case it may crash and stay down. */
-  isDamaged(node: PodNode): boolean;
   log(node: Pick<PodNode, 'id'>, line: string): void;
   /** Reports a slow step to the user. */
   readonly announce?: Announce;
@@ -34,7 +32,6 @@ export interface ClusterCallbacks {
 
 /** Returns the callbacks of a node that is not a member of the cluster. Its exit is an error instead of a verdict. */
 export const auxiliaryCallbacksOf = (name: string, cluster: ClusterCallbacks): ClusterCallbacks => ({
-  isDamaged: () => false,
   changed() {},
   log: (node, line) => cluster.log(node, line),
   fail: (error) => cluster.fail(error),
@@ -92,6 +89,7 @@ export abstract class PodNode extends RealNode<Incarnation> {
     }
     this.#tail = new LogTail();
     this.hasCrashed = false;
+    this.diskHealth.starting();
     this.#isAttaching = true;
     const attached = await this.#sandbox
       .attach((line) => this.log(line))
@@ -118,7 +116,7 @@ export abstract class PodNode extends RealNode<Incarnation> {
     // If it crashed, wait until that is recorded, so that the next caller sees it as down.
     if (!isReady && incarnation.hasEnded) await exitHandled;
     if (this.incarnation !== incarnation) return false;
-    this.up = isReady;
+    this.setReady(isReady);
     if (this.up && this.#speedPercent !== 100) await this.#limitCpu(this.#speedPercent);
     if (this.up) this.changed();
     return this.up;
@@ -157,7 +155,7 @@ export abstract class PodNode extends RealNode<Incarnation> {
   /** Pauses the node. Returns false if it is down, is already paused, or has just exited. */
   async pause(): Promise<boolean> {
     if (this.incarnation === undefined || this.paused) return false;
-    this.paused = true;
+    this.setPaused(true);
     this.changed();
     await this.#sandbox.pause();
     const { running } = await expectState(this.#sandbox, this.id, 'paused');
@@ -170,7 +168,7 @@ export abstract class PodNode extends RealNode<Incarnation> {
     if (this.incarnation === undefined || !this.paused) return false;
     await this.#sandbox.resume();
     await expectState(this.#sandbox, this.id, 'resumed');
-    this.paused = false;
+    this.setPaused(false);
     this.changed();
     return true;
   }

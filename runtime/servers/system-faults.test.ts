@@ -426,7 +426,7 @@ describe.each(present)('a third-party system in the $name runtime', ({ name, ope
     expect(faults).toEqual({ kill: 1, truncate: 1 });
     const done = seen.ops.findLast(({ f }) => f === 'truncate')?.value;
     expect(done).toMatchObject({ nodes: ['n1'], damaged: [{ node: 'n1', path: '/data/values', droppedBytes: 3 }] });
-    expect(checkers.nodes).toEqual({ valid: true });
+    expect(checkers.nodes).toMatchObject({ valid: true });
     expect(checkers.recovery).toMatchObject({ valid: false });
     expect(expected).toBe('limit');
   });

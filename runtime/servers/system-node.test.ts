@@ -37,6 +37,7 @@ async function servingNode(exitCode = 137) {
     ended: new Promise<void>(() => {}),
     folders: [],
     hasLostWrites: false,
+    watchEffects() {},
     inject: ({ f }: { f: string }) => ask(f)(),
     syncAll: ask('keep'),
     reread: ask('reread'),
@@ -62,7 +63,6 @@ async function servingNode(exitCode = 137) {
       followLogs: async () => {},
     },
     {
-      isDamaged: () => false,
       log() {},
       changed() {},
       crashed() {},

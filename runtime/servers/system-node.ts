@@ -142,6 +142,7 @@ export class SystemNode extends PodNode {
     this.#options = options;
     this.#halts = new HaltDetector(system.haltedInLog);
     this.#logReadiness = new LogReadiness(options.readyInLog);
+    options.disk?.watchEffects(this.diskHealth.record);
     options.disk?.ended
       .then(() => callbacks.fail(new RuntimeFailed(`the disk server for ${options.id} exited`)))
       .catch(() => {});
@@ -284,12 +285,11 @@ export class SystemNode extends PodNode {
       .catch((error) => this.callbacks.fail(error));
   }
 
-  /** Restarts a crashed node if its plan asks for that. A node with damaged files stays down, to expose the damage. */
+  /** Restarts a crashed node if its plan asks for that. */
   restartIfConfigured(): void {
     if (!this.#options.restarts) return;
-    const shouldStart = (): boolean => !this.#retired && !this.callbacks.isDamaged(this);
     sleep(restartAfterMs, undefined, { ref: false })
-      .then(() => shouldStart() && this.start())
+      .then(() => !this.#retired && this.start())
       .catch((error) => this.callbacks.fail(error));
   }
 
@@ -310,7 +310,7 @@ export class SystemNode extends PodNode {
   }
 
   protected override died(): void {
-    const shouldRestart = this.hasCrashed && this.#restartsOnCrash && this.callbacks.isDamaged(this);
+    const shouldRestart = this.hasCrashed && this.#restartsOnCrash && this.isExcused;
     if (!shouldRestart || this.#retired) return;
     this.start().catch((error) => this.callbacks.fail(error));
   }

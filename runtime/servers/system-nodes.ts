@@ -54,12 +54,11 @@ import { ScenarioRunner } from '../scenarios/runner.ts';
 import { RealScope, type ScenarioScope } from '../scenarios/scope.ts';
 import { CommandScenario } from '../user-tests/command-scenario.ts';
 import { withSharedSecrets } from '../user-tests/shared-secrets.ts';
-import { describeError } from '../with-timeout.ts';
 import { type Certificates, credentialFilesOf, makeCertificates } from './certificates.ts';
 import { ClientCommand, clientLog } from './client-command.ts';
 import { CronNodes, cronPlanOf } from './cron-nodes.ts';
 import { bypassClosedPorts, DelayProxies } from './delay-proxies.ts';
-import { collectDigests } from './digests.ts';
+import { observeDigests } from './digests.ts';
 import { haproxyPorts, makeHaproxy } from './haproxy.ts';
 import { serversOf } from './server-versions.ts';
 import { setUp } from './system-answers.ts';
@@ -308,22 +307,13 @@ export class SystemNodes implements Hosting {
       .flatMap((node) => node.termPolls)
       .sort((a, b) => a.time - b.time)
       .map((poll) => ({ ...poll, time: Math.max(0, poll.time - this.#begunNs) }));
+    const replicas = this.#nodes.filter(({ id }) => !this.startsFirst(id));
     return {
       scenario: this.scenarioActivity,
       ...this.preparedDatabases,
       ...(this.#system.raftTerms && { termPolls }),
-      ...(await this.#digests()),
+      ...(await observeDigests(this.#system, this.#nodes, replicas, this.settled)),
     };
-  }
-
-  async #digests(): Promise<Partial<Execution>> {
-    const request = this.#system.digests?.bind(this.#system);
-    const endpoints = this.#nodes.filter(({ up, paused }) => up && !paused).map(({ endpoint }) => endpoint);
-    if (request === undefined || endpoints.length < 2) return {};
-    return collectDigests((signal) => request(endpoints, signal)).then(
-      (digests) => ({ digests }),
-      (error) => ({ remarks: [`The replicas' digests were not compared: ${describeError(error)}.`] }),
-    );
   }
 
   request(op: Op, node: PodNode): Promise<Completion> {

@@ -260,6 +260,10 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
     this.#observer.changed(node);
   }
 
+  exitExcused(node: PipeNode): void {
+    this.#observer.exitExcused(node);
+  }
+
   died(node: PipeNode): void {
     this.#clients.reset(node.id);
   }

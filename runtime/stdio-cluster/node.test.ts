@@ -22,7 +22,6 @@ async function mortalNode(script = mortal, options = {}, said: ClusterCallbacks[
     log() {},
     changed() {},
     died() {},
-    isDamaged: () => false,
     violatedProtocol: ({ id }, deed) => failures.push(`${id} ${deed}`),
     failure: new Promise<never>(() => {}),
   };

@@ -41,8 +41,8 @@ export interface ClusterCallbacks {
   changed(node: PipeNode): void;
   /** Called after an incarnation has ended and its messages are no longer read. */
   died(node: PipeNode): void;
-  /** Whether the node's files have been damaged, in which case it may crash and stay down. */
-  isDamaged(node: PipeNode): boolean;
+  /** Called when the node exits without being killed, and a disk fault excuses that. */
+  exitExcused(node: PipeNode): void;
   /**
    * Reports a protocol violation. The node has already exited or been killed.
    *
@@ -93,6 +93,7 @@ export class PipeNode extends RealNode<RunningProcess> {
     this.#callbacks = callbacks;
     this.#machine = options.machineOf({
       id: this.id,
+      onDiskEffect: this.diskHealth.record,
       sendControl: (body) => this.#send(harnessId, body),
       running: () => (this.up && !this.paused ? this.incarnation : undefined),
     });
@@ -106,6 +107,7 @@ export class PipeNode extends RealNode<RunningProcess> {
     if (this.incarnation !== undefined) return false;
     this.#hasSent = false;
     this.hasCrashed = false;
+    this.diskHealth.starting();
     const incarnation = this.#spawn();
     this.incarnation = incarnation;
     this.#machine.started?.();
@@ -116,7 +118,7 @@ export class PipeNode extends RealNode<RunningProcess> {
     if (this.#hasBeenGreeted && this.incarnation === incarnation) await this.greet();
     if (this.#earlyMessages === queued) this.#earlyMessages = undefined;
     if (this.incarnation === incarnation) for (const line of queued) this.deliver(line);
-    this.up = this.incarnation === incarnation;
+    this.setReady(this.incarnation === incarnation);
     if (this.up) this.#callbacks.changed(this);
     return this.up;
   }
@@ -180,7 +182,7 @@ export class PipeNode extends RealNode<RunningProcess> {
 
   pause(): boolean {
     if (this.incarnation === undefined || this.paused) return false;
-    this.paused = true;
+    this.setPaused(true);
     this.incarnation.signal('SIGSTOP');
     this.#callbacks.changed(this);
     return true;
@@ -188,7 +190,7 @@ export class PipeNode extends RealNode<RunningProcess> {
 
   resume(): boolean {
     if (this.incarnation === undefined || !this.paused) return false;
-    this.paused = false;
+    this.setPaused(false);
     this.incarnation.signal('SIGCONT');
     this.#callbacks.changed(this);
     return true;
@@ -276,16 +278,15 @@ export class PipeNode extends RealNode<RunningProcess> {
     this.description = undefined;
     this.#callbacks.log(this, `${this.id} ${how}`);
     // End the run before notifying the clients, which would otherwise continue.
-    if (!this.#callbacks.isDamaged(this)) {
-      this.#callbacks.violatedProtocol(this, `${how}, although ftest did not kill it`);
-    }
+    if (this.isExcused) this.#callbacks.exitExcused(this);
+    else this.#callbacks.violatedProtocol(this, `${how}, although ftest did not kill it`);
     this.#callbacks.died(this);
     this.#callbacks.changed(this);
   }
 
   /** Handles a request that timed out. */
   #handleTimeout(incarnation: RunningProcess, requestType: string, timeoutMs: number): void {
-    if (!this.#callbacks.isDamaged(this)) {
+    if (!this.isExcused) {
       this.killForViolation(`did not answer ${requestType} within ${timeoutMs / 1000} s`);
     } else if (this.incarnation === incarnation) incarnation.signal('SIGKILL');
   }

@@ -5,6 +5,7 @@ import type { DamagedFile, FileDamage } from '../../harness/spec/fault.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { DiskFault } from '../disk/faulty-disk.ts';
 import type { ClockChange } from '../host/clock.ts';
+import type { OnDiskEffect } from '../host/disk-effect.ts';
 import type { Command, NodeProcess, NodeProcessEvents } from '../os/node-process.ts';
 
 /** One incarnation of a node. */
@@ -13,6 +14,7 @@ export type RunningProcess = Pick<NodeProcess, 'ended' | 'write' | 'waitingLengt
 /** A node as its machine sees it. */
 export interface MachineNode {
   readonly id: string;
+  readonly onDiskEffect: OnDiskEffect;
   /** Sends a message from the harness, if the node is running. */
   sendControl(body: Body): void;
   /** Returns the node's process if it is ready and not paused. */

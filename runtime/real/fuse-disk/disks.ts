@@ -10,6 +10,7 @@ import type { Test } from '../../../harness/spec/resolved-test.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
 import { hasTriggerOn } from '../../../harness/systems/server-triggers.ts';
 import { diskFaults, type NodeDisk } from '../../disk/node-disk.ts';
+import type { DiskEffect, OnDiskEffect } from '../../host/disk-effect.ts';
 import { isOrphan, keptLabel, type Labels, runLabel } from '../../os/labels.ts';
 import { type Program, startProgram } from '../../os/program.ts';
 import { ReplyQueue } from '../../os/reply-queue.ts';
@@ -39,6 +40,7 @@ export class Disks {
   readonly #replies = new ReplyQueue('the disk server');
   /** The callback of each node whose sync is to be held. */
   readonly #onHeld = new Map<string, () => void>();
+  readonly #onEffect = new Map<string, OnDiskEffect>();
   readonly #model: DiskModel;
   readonly #seed: number | undefined;
 
@@ -48,8 +50,10 @@ export class Disks {
     this.#model = model;
     this.#seed = seed;
     this.#program = startProgram([process.execPath, program, this.#folder, JSON.stringify(labels)], (line) => {
+      const [kind, node = '', effect] = line.split(' ');
       if (line === 'done') this.#replies.deliver();
-      else if (line.startsWith('holding ')) this.#onHeld.get(line.slice('holding '.length))?.();
+      else if (kind === 'holding') this.#onHeld.get(node)?.();
+      else if (kind === 'effect') this.#onEffect.get(node)?.(effect as DiskEffect);
       else this.#replies.output.push(line);
     });
   }
@@ -80,6 +84,7 @@ export class Disks {
         if (fault.f === 'restore-disks') hasLostWrites = false;
         return this.#command({ do: 'inject', node, fault });
       },
+      watchEffects: (onEffect) => void this.#onEffect.set(node, onEffect),
       holdSync: (nth, onHeld) => {
         this.#onHeld.set(node, onHeld);
         return this.#command({ do: 'hold', node, nth });

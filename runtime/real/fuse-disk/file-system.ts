@@ -77,7 +77,9 @@ export class FileSystem {
     [opcodes.destroy]: () => {},
     [opcodes.release]: () => {},
     [opcodes.statfs]: (request, response) => {
-      const free = this.#inodes.get(request.node)?.disk.isFull === true ? 0 : blocks;
+      const disk = this.#inodes.get(request.node)?.disk;
+      if (disk?.isFull) disk.onEffect('error');
+      const free = disk?.isFull ? 0 : blocks;
       response.uint64(blocks, free, free, blocks, blocks).uint32(blockBytes, 255, blockBytes, 0, 0, 0, 0, 0, 0, 0);
     },
     [opcodes.getattr]: ({ node }, response) => response.attributes(this.#nodeOf(node)),

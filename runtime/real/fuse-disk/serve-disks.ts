@@ -49,7 +49,10 @@ export async function serveDisks(folder: string, labels: Labels): Promise<void> 
 
 function execute(system: FileSystem, command: DiskCommand): void {
   const { node } = command;
-  if (command.do === 'add') system.addDisk(node, command.volumes, command.model, command.seed);
+  if (command.do === 'add') {
+    system.addDisk(node, command.volumes, command.model, command.seed);
+    system.diskOf(node).onEffect = (effect) => console.log(`effect ${node} ${effect}`);
+  }
   if (command.do === 'keep') system.diskOf(node).syncAll();
   if (command.do === 'reread') system.diskOf(node).reread();
   if (command.do === 'cut-power') system.cutPower(node);

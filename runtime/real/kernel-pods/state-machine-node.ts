@@ -4,6 +4,7 @@ import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Body, Message } from '../../../node-contract/message.ts';
 import type { ClockChange } from '../../host/clock.ts';
+import { decodeDiskEffect } from '../../host/disk-effect.ts';
 import type { DiskFault } from '../../host/disk-faults.ts';
 import { HostFaults } from '../../host/host-faults.ts';
 import { harnessId, initClientId, LineWriter, parseMessage, readLines } from '../../host/wire.ts';
@@ -52,6 +53,12 @@ export class StateMachineNode extends PodNode {
     return this.up;
   }
 
+  override log(line: string): void {
+    const effect = decodeDiskEffect(line);
+    if (effect === undefined) super.log(line);
+    else this.diskHealth.record(effect);
+  }
+
   changeClock(change: ClockChange): void {
     this.#faults.changeClock(change);
   }
@@ -71,7 +78,7 @@ export class StateMachineNode extends PodNode {
   protected async awaitReady(incarnation: Incarnation): Promise<boolean> {
     const socket = await this.#greet(incarnation);
     if (socket === undefined && this.isCurrent(incarnation)) {
-      if (this.callbacks.isDamaged(this)) await this.kill();
+      if (this.isExcused) await this.kill();
       else this.#fail(`${this.id} did not answer init within 30 s`);
     }
     if (socket === undefined || !this.isCurrent(incarnation)) return false;

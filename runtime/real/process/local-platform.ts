@@ -6,6 +6,7 @@ import { faultsWhere } from '../../../harness/spec/fault.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
 import { machineNs } from '../../cluster/observer.ts';
 import { diskFaults } from '../../disk/node-disk.ts';
+import { decodeDiskEffect } from '../../host/disk-effect.ts';
 import { HostFaults } from '../../host/host-faults.ts';
 import { damageFileIn } from '../../os/damage.ts';
 import { NodeProcess, type NodeProcessEvents, type SpawnOptions } from '../../os/node-process.ts';
@@ -43,7 +44,12 @@ function localMachine(node: MachineNode, folder: string, reaper: Watcher, option
         if (spawned.group !== undefined) reaper.forget(spawned.group);
         events.exited(ended);
       };
-      const spawned: NodeProcess = new NodeProcess(command, { ...events, exited }, options);
+      const log = (line: string): void => {
+        const effect = decodeDiskEffect(line);
+        if (effect === undefined) events.log(line);
+        else node.onDiskEffect(effect);
+      };
+      const spawned: NodeProcess = new NodeProcess(command, { ...events, log, exited }, options);
       if (spawned.group !== undefined) reaper.watch(spawned.group);
       return spawned;
     },

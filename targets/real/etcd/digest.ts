@@ -19,21 +19,25 @@ import { hashKv } from './hash-kv.ts';
 
 /**
  * Hashes all members at the lowest of their revisions. A member that has skipped or repeated a write never again has
- * the same revision as the others, so its latest checksum would not be compared.
+ * the same revision as the others, so its latest checksum would not be compared. A member that has compacted that revision
+ * is hashed at its own.
  */
 export async function digests(endpoints: readonly Endpoint[], signal: AbortSignal): Promise<readonly ReplicaDigest[]> {
   const all = await Promise.all(endpoints.map((endpoint) => hashKv(endpoint, 0, signal)));
   const lowest = Math.min(...all.map(({ latest }) => latest));
   const found = endpoints.map(async (endpoint, i) => {
     const current = all[i]!;
-    const isAhead = current.latest > lowest;
-    if (isAhead && lowest <= current.compacted) return [];
-    const { hash, compacted } = isAhead ? await hashKv(endpoint, lowest, signal) : current;
-    if (compacted > 0 && !(await hasKeys(endpoint, lowest, signal))) return [];
-    const position = `revision ${lowest}${compacted > 0 ? `, compacted at ${compacted}` : ''}`;
-    return [{ node: endpoint.node, position, digest: String(hash) }];
+    const revision = lowest <= current.compacted ? current.latest : lowest;
+    const { hash, compacted } = revision < current.latest ? await hashKv(endpoint, revision, signal) : current;
+    const isEmpty = compacted > 0 && !(await hasKeys(endpoint, revision, signal));
+    return {
+      node: endpoint.node,
+      position: `revision ${revision}${compacted > 0 ? `, compacted at ${compacted}` : ''}`,
+      digest: isEmpty ? 'no keys' : String(hash),
+      latestPosition: `revision ${current.latest}`,
+    };
   });
-  return (await Promise.all(found)).flat();
+  return Promise.all(found);
 }
 
 async function hasKeys(endpoint: Endpoint, revision: number, signal: AbortSignal): Promise<boolean> {

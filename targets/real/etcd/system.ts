@@ -111,6 +111,7 @@ export const etcd = defineServer({
   status: fetchRole,
   raftTerms: true,
   digests,
+  equalPositions: true,
   async settled(endpoints, signal) {
     const all = await Promise.all(endpoints.map((endpoint) => fetchStatus(endpoint, signal)));
     const [first] = all;

@@ -71,11 +71,12 @@ export function simulatedPlatform(world: World, test: Test): Platform {
   return {
     time: driverTimeOf(world),
     folderOf: () => folder,
-    machineOf({ id }, env) {
+    machineOf({ id, onDiskEffect }, env) {
       const machine = new Machine(world, id, `10.0.${Math.floor(count / 250)}.${(count++ % 250) + 1}`);
       world.stateOf(linksOf).add(machine, []);
       if (isNative) {
         const disk = new NativeDisk(machine, needsDiskModel(test));
+        disk.watchEffects(onDiskEffect);
         return nodeMachineOf(disk, diskModelOf(test.spec), (command, streams) => {
           const plan = {
             command: nativeCommandOf(command, simulated(command)),
@@ -86,7 +87,9 @@ export function simulatedPlatform(world: World, test: Test): Platform {
           return new NativeProgram(disk, { ...runAs(undefined, () => nativeLaunchOf(disk, plan)), ...streams });
         });
       }
-      return nodeMachineOf(diskOf(machine), diskModelOf(test.spec), (command, streams) => {
+      const disk = diskOf(machine);
+      disk.watchEffects(onDiskEffect);
+      return nodeMachineOf(disk, diskModelOf(test.spec), (command, streams) => {
         const key = command.join('\0');
         const start = starts.get(key) ?? runAs(undefined, () => startOf(command));
         starts.set(key, start);

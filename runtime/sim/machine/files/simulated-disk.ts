@@ -17,6 +17,7 @@ import { type DiskFault, FaultyDisk } from '../../../disk/faulty-disk.ts';
 import type { ByteRange } from '../../../disk/file-content.ts';
 import { applyDamage, dataEnd, fileToDamage } from '../../../disk/file-damage.ts';
 import type { NodeDisk } from '../../../disk/node-disk.ts';
+import type { OnDiskEffect } from '../../../host/disk-effect.ts';
 import { syncLatency } from '../../timed/latency.ts';
 import { user } from '../facts.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
@@ -98,6 +99,10 @@ export abstract class SimulatedDisk implements NodeDisk {
     if (fault.f === 'misdirect' || fault.f === 'ignored-fsync') this.hasLostWrites = true;
     if (fault.f === 'restore-disks') this.hasLostWrites = false;
     this.disk.inject(fault);
+  }
+
+  watchEffects(onEffect: OnDiskEffect): void {
+    this.disk.onEffect = onEffect;
   }
 
   follow(path: string, follower: (bytes: Buffer) => void): void {
