@@ -7,7 +7,7 @@ import { version } from '../engine/version.ts';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { failureClasses } from '../harness/diagnostics/failures.ts';
-import { maskSecrets } from '../harness/secrets/secrets.ts';
+import { maskOutput } from '../harness/secrets/secrets.ts';
 import { displayText } from '../history/display.ts';
 import { type ExitCode, exitCodes } from './exit.ts';
 import { createProgram, type Dispatch, expandShortForm, hasBinFlag } from './parsing/program.ts';
@@ -62,7 +62,7 @@ const explainedErrors = new Set(['StoreFailed', 'DiskFull', 'Interrupted', ...Ob
 
 function printError(rawText: string): void {
   // Escape control characters in the user's text, but keep its line breaks.
-  const text = maskSecrets(rawText).replace(/[^\t\r\n]+/g, displayText);
+  const text = maskOutput(rawText).replace(/[^\t\r\n]+/g, displayText);
   process.stderr.write(`ftest: ${withoutWorkflowCommands(text)}\n`);
   annotate([{ message: `ftest: ${text}` }]);
 }
@@ -85,7 +85,7 @@ export function reportFailure(error: unknown): ExitCode {
   printError(explainedErrors.has(name) ? message : `ftest itself failed: ${message} (FTEST_DEBUG=1 prints the stack)`);
   if (process.env.FTEST_DEBUG === '1') {
     for (let each = error; each instanceof Error; each = each.cause)
-      process.stderr.write(maskSecrets(`${each.stack}\n`));
+      process.stderr.write(maskOutput(`${each.stack}\n`));
   }
   return exitCodes.harnessFailed;
 }

@@ -39,7 +39,7 @@ const projects = {
     'cli/{interrupt,live,namespace,program-assertions,program-run,scenario-verdicts,service-verdicts}.test.ts',
     'cli/{simulated-program,stack,warm-up}.test.ts',
     'cli/commands/{check/follow-history,clean,init/init,playground}.test.ts',
-    'engine/runs/replica-checks.test.ts',
+    'engine/runs/{replica-checks,stored-secrets}.test.ts',
     'harness/scenarios/workload.test.ts',
     'reports/html/browser.test.ts',
     'runtime/*.test.ts',

@@ -4,6 +4,7 @@ import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import type { Journal } from '../../harness/run/interfaces.ts';
 import { readTimedStep } from '../../harness/schedule/step-syntax.ts';
 import { registerCredentialsOf } from '../../harness/secrets/credential-finder.ts';
+import { maskedHistory } from '../../harness/secrets/run-secrets.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { isSql } from '../../harness/sql/short-sql.ts';
@@ -79,7 +80,7 @@ export class FindingExplainer implements Explainer {
     if (evidenceExtent(results, history) === undefined) return outcome;
     if (this.#programSteps?.some(({ text }) => isSql(text))) await loadSqlParser();
     registerCredentialsOf(this.#programSteps ?? []);
-    const run = this.traced(results, history);
+    const run = this.traced(results, maskedHistory(history, this.#spec.isScenario));
     const isSymptom = followsInvariant && results.brokenInvariants.length > 0;
     const defaultTrace = traceOfRun(run, eventsInTerminal);
     const { lines, omitted } = isSymptom && defaultTrace.omitted > 0 ? traceOfRun(run, eventsForSymptom) : defaultTrace;

@@ -3,6 +3,7 @@
 import { notDeterministic } from '../../explore/search/determinism.ts';
 import { type Finding, isShorter } from '../../explore/search/job.ts';
 import { worstFirst } from '../../explore/search/violation-kinds.ts';
+import { withOutputMasked } from '../../harness/secrets/secrets.ts';
 import { makeLatest } from '../../reports/store/store.ts';
 import type { Options } from '../options/table.ts';
 import type { Session } from '../progress.ts';
@@ -76,7 +77,7 @@ export class FindingReporter {
     const repeated =
       stored.violation ?? notDeterministic(`a violation of ${found.violation.checker} did not recur`, found.spec);
     return {
-      violation: repeated.checker === 'determinism' ? repeated : found.violation,
+      violation: withOutputMasked(repeated.checker === 'determinism' ? repeated : found.violation),
       ...(found.situation && { situation: found.situation }),
       foundAfterS: Number(((this.#search.foundAfterMs.get(found) ?? 0) / 1000).toFixed(1)),
       reproduce: storedCommandOf(found.spec, this.#options),

@@ -11,6 +11,8 @@ import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { withOptions } from '../../harness/options/spec-options.ts';
 import type { ChangedInput, Journal, LoadedCode, Server } from '../../harness/run/interfaces.ts';
 import { debugging } from '../../harness/run/step-limit.ts';
+import { isStoredAs, withErrorMasked, withFaultMasked } from '../../harness/secrets/run-secrets.ts';
+import { secretMask } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { resolveTest } from '../../harness/spec/resolved-test.ts';
 import type { RuntimeName } from '../../harness/spec/spec.ts';
@@ -252,7 +254,9 @@ function readStored({ historyPath }: RecordedRun): string {
 class Comparison implements Journal {
   readonly #stored: readonly string[];
   #lines = 0;
-  #first: Difference | null = null;
+  /** The lines that differ. Those with a mask are compared after the run, when its secrets are known. */
+  readonly #suspects: { readonly index: number; readonly stored: string | null; readonly op: Op }[] = [];
+  #hasDiverged = false;
 
   constructor(stored: readonly string[]) {
     this.#stored = stored;
@@ -260,9 +264,11 @@ class Comparison implements Journal {
 
   record(op: Op): void {
     const index = this.#lines++;
-    if (this.#first !== null) return;
-    const replayed = encodeOp(op);
-    if (this.#stored[index] !== replayed) this.#first = { index, stored: this.#stored[index] ?? null, replayed };
+    if (this.#hasDiverged) return;
+    const stored = this.#stored[index] ?? null;
+    if (stored === encodeOp(op)) return;
+    this.#suspects.push({ index, stored, op });
+    this.#hasDiverged = !stored?.includes(secretMask);
   }
 
   log(): void {}
@@ -270,8 +276,15 @@ class Comparison implements Journal {
   flush(): void {}
 
   difference(cutShort: boolean): Difference | null {
-    if (this.#first?.stored === null && cutShort) return null;
+    const first = this.#suspects.find(({ stored, op }) => stored === null || !isStoredAs(op, stored));
+    if (first?.stored === null && cutShort) return null;
+    if (first !== undefined)
+      return {
+        index: first.index,
+        stored: first.stored,
+        replayed: encodeOp(withFaultMasked(withErrorMasked(first.op))),
+      };
     const missing = this.#stored[this.#lines];
-    return this.#first ?? (missing === undefined ? null : { index: this.#lines, stored: missing, replayed: null });
+    return missing === undefined ? null : { index: this.#lines, stored: missing, replayed: null };
   }
 }

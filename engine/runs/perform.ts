@@ -11,11 +11,12 @@ import {
   TargetFailed,
   withLocation,
 } from '../../harness/diagnostics/failures.ts';
-import type { Results } from '../../harness/results/results.ts';
 import type { Journal, Runtime } from '../../harness/run/interfaces.ts';
 import { unrecorded } from '../../harness/run/memory-journal.ts';
 import { type RunOutcome, runTest } from '../../harness/run/run.ts';
-import { maskSecrets, withSecretsMasked } from '../../harness/secrets/secrets.ts';
+import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
+import { maskedResults } from '../../harness/secrets/run-secrets.ts';
+import { maskOfRun, maskOutput } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { type Registry, resolveTest } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
@@ -86,25 +87,21 @@ export async function performUnwatched(
   const test = resolveTest(spec, registry);
   try {
     const measured = capabilitiesOf(spec.runtime).virtualTime ? runtime : withCpuWatch(runtime);
-    const outcome = await runTest(test, wrap(measured), journal, signal);
+    const { credentials = [], ...outcome } = await runTest(test, wrap(measured), journal, signal);
+    registerCredentials(credentials);
     const results = withHeadline(outcome.results, outcome.history);
-    return { ...outcome, results: test.system.kind === 'state-machine' ? results : maskedResults(results), spec };
+    return {
+      ...outcome,
+      results: test.system.kind === 'state-machine' ? results : maskedResults(results, maskOfRun(credentials)),
+      spec,
+    };
   } catch (error) {
     const classified = classifyError(error, spec);
-    if (classified instanceof Error && maskSecrets(classified.message) !== classified.message) {
-      classified.message = maskSecrets(classified.message);
+    if (classified instanceof Error && maskOutput(classified.message) !== classified.message) {
+      classified.message = maskOutput(classified.message);
     }
     throw classified;
   }
-}
-
-/** Masks the parts of the results that can quote the system under test. */
-function maskedResults(results: Results): Results {
-  const { checkers, headline, warnings } = results;
-  return {
-    ...results,
-    ...withSecretsMasked({ checkers, ...(headline && { headline }), ...(warnings && { warnings }) }),
-  };
 }
 
 /** Gives a class to an error that the user's target has caused. Runtimes throw a plain Error if a node crashes. */

@@ -3,7 +3,8 @@
 import { type Results, reproduceCommand } from '../../harness/results/results.ts';
 import type { Journal } from '../../harness/run/interfaces.ts';
 import { MemoryJournal, unrecorded } from '../../harness/run/memory-journal.ts';
-import { maskSecrets } from '../../harness/secrets/secrets.ts';
+import { maskedHistory, maskedResults } from '../../harness/secrets/run-secrets.ts';
+import { maskCredentials, maskOutput, maskSecrets, withOutputMasked } from '../../harness/secrets/secrets.ts';
 import { maskedSpec } from '../../harness/secrets/spec-secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
@@ -111,8 +112,30 @@ export function createStoredRun(spec: TestSpec, options: StoreOptions, { command
   return run;
 }
 
+/** Masks the secrets that became known after a file had been written, and returns the run as it may be shown. */
+function maskRecorded(run: StoredRun, outcome: TestedRun): TestedRun {
+  const { spec, results, messages, applicationTrace } = outcome;
+  const history = maskedHistory(outcome.history, spec.isScenario);
+  if (history !== outcome.history) run.replaceHistory(history.ops());
+  // A simulated state machine has neither an environment nor traffic.
+  if (capabilitiesOf(spec.runtime).deterministic && spec.simulator === undefined && history === outcome.history)
+    return outcome;
+  // A trace quotes log lines, in which it also masks values by their names.
+  run.editLogs(results.trace === undefined ? maskOutput : maskCredentials);
+  const origin = { ...run.origin, spec: maskedSpec(spec), commandLine: maskSecrets(run.origin.commandLine) };
+  run.writeFile('test.json', `${JSON.stringify(origin, null, 2)}\n`);
+  return {
+    ...outcome,
+    history,
+    results: maskedResults(results),
+    ...(messages && { messages: { ...messages, places: messages.places, types: messages.types.map(maskOutput) } }),
+    ...(applicationTrace && { applicationTrace: withOutputMasked(applicationTrace) }),
+  };
+}
+
 /** Closes the history, and writes results.json, junit.xml, and index.html. */
-export async function store(run: StoredRun, outcome: TestedRun, options: StoreOptions): Promise<TestedRun> {
+export async function store(run: StoredRun, exact: TestedRun, options: StoreOptions): Promise<TestedRun> {
+  const outcome = maskRecorded(run, exact);
   const { spec, history } = outcome;
   const results: Results = {
     ...outcome.results,
@@ -122,7 +145,7 @@ export async function store(run: StoredRun, outcome: TestedRun, options: StoreOp
   };
   run.writeResults(results);
   run.writeFile('junit.xml', renderJunit([{ results, spec }]));
-  const scheduled = capabilitiesOf(spec.runtime).deterministic ? spec : scheduledTestOf(outcome);
+  const scheduled = capabilitiesOf(spec.runtime).deterministic ? spec : scheduledTestOf(exact);
   if (scheduled.schedule !== undefined) {
     const { scheduleOf } = await import('../../harness/schedule/schedule-of.ts');
     run.writeFile('schedule.yaml', scheduleOf(scheduled));
@@ -137,7 +160,8 @@ export async function store(run: StoredRun, outcome: TestedRun, options: StoreOp
     if (messages !== undefined) run.writeFile('messages.json', `${JSON.stringify(messages)}\n`);
     run.writeFile('index.html', renderHtml({ ...input, ...steps, messages, logs: readNodeLogs(run.path) }));
   }
-  return { ...outcome, results };
+  // Shrinking in real time takes its faults from the history.
+  return { ...outcome, history: exact.history, results };
 }
 
 async function storeSteps(run: StoredRun, outcome: TestedRun, { source }: StoreOptions): Promise<StoredSteps> {

@@ -17,6 +17,7 @@ import type { NodeSystem } from '../../node-contract/system.ts';
 import { type RecordedRun, readRun } from '../../reports/store/recorded-run.ts';
 import { findConfig, registryOf, withInputs } from '../config/config.ts';
 import { createRegistry } from '../registry.ts';
+import { checkUnmasked } from '../../harness/secrets/spec-secrets.ts';
 
 export interface Parts<State = unknown, Config = unknown, B extends Body = Body, D extends Description = Description> {
   /**
@@ -107,6 +108,8 @@ export async function openRun(
   const run = readRun(requiredPath(path));
   check(path, run);
   const spec = config === undefined ? run.spec : { ...run.spec, config };
+  // The search for images would call a masked option invalid. The caller may still give the commands again.
+  if (spec.simulator !== undefined) checkUnmasked(withOptions(spec, { client: undefined, test: undefined }));
   const { byValue } = splitParts(parts);
   // A scenario that is passed by value may test a target from the config file.
   const needsConfig = byValue?.targets.length === 0 && spec.config !== undefined;

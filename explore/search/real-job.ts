@@ -10,10 +10,12 @@ import type { Results } from '../../harness/results/results.ts';
 import type { Journal } from '../../harness/run/interfaces.ts';
 import type { RunOutcome } from '../../harness/run/run.ts';
 import { startUpChecker } from '../../harness/run/start-up.ts';
+import { maskedResults, withErrorMasked } from '../../harness/secrets/run-secrets.ts';
+import { maskOutput } from '../../harness/secrets/secrets.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { packError } from '../../harness/support/worker-pool.ts';
 import { plural } from '../../history/display.ts';
-import { encodeHistory, encodeOp } from '../../history/jsonl.ts';
+import { encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
 import { Overlaps, phrasePrefix } from './coverage-features.ts';
 import { failoverMsOf } from './failover-times.ts';
@@ -136,9 +138,14 @@ async function attempt(spec: TestSpec, perform: Perform, isRepetition: boolean):
     },
     flush() {},
   };
+  // The process that stores the run does not know its credentials.
+  const masked = (all: readonly Op[] = ops): Omit<Recording, 'results'> => ({
+    history: all.map((op) => `${encodeOp(withErrorMasked(op, spec.isScenario))}\n`).join(''),
+    logs: logs.map(([node, time, text]) => [node, time, maskOutput(text)]),
+  });
   try {
     const { results, history } = await perform(spec, journal);
-    const record = (): Recording => ({ results, history: [...encodeHistory(history)].join(''), logs });
+    const record = (): Recording => ({ results: maskedResults(results), ...masked([...history.ops()]) });
     const run = { results, history, record, features: [...overlaps.coverageFeatures, ...features] };
     const violation = realViolationOf(results, isRepetition);
     if (violation === undefined) return run;
@@ -146,7 +153,7 @@ async function attempt(spec: TestSpec, perform: Perform, isRepetition: boolean):
   } catch (error) {
     const hasBegun = ops.length > 0;
     if (!(error instanceof Error) || (isDefinitionFailure(error) && (isRepetition || !hasBegun))) throw error;
-    const recording = { history: ops.map((op) => `${encodeOp(op)}\n`).join(''), logs };
+    const recording = masked();
     return failedJob(spec, error.message, {
       hasBegun,
       recording,

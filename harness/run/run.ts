@@ -49,6 +49,8 @@ export interface RunOutcome {
   readonly messages?: RecordedMessages;
   /** @internal */
   readonly transcript?: NativeTranscript;
+  /** See `ScenarioActivity.credentials`. @internal */
+  readonly credentials?: readonly string[];
   /** The steps of an application, if they were recorded for its report. @internal */
   readonly applicationTrace?: ApplicationTrace;
 }
@@ -136,7 +138,14 @@ export async function runTest(
       },
       await digestOf(journal, history),
     );
-    return { results, history, ...(messages && { messages }), ...(transcript && { transcript }) };
+    const credentials = execution.scenario?.credentials;
+    return {
+      results,
+      history,
+      ...(credentials && { credentials }),
+      ...(messages && { messages }),
+      ...(transcript && { transcript }),
+    };
   } catch (error) {
     // Save the partial history for debugging. A flush error is ignored so that it does not hide the original error.
     try {

@@ -109,6 +109,8 @@ export interface ScenarioActivity {
   readonly statements: number;
   /** The message of the error that ended it, with its line breaks. */
   readonly message: string | undefined;
+  /** The credentials in its requests and their replies. They must not be shown or stored. */
+  readonly credentials?: readonly string[];
   /** Whether it also used a protocol whose requests are not recorded. */
   readonly hasOtherTraffic: boolean;
   /** Whether a hold stopped the application in the middle of its work, which the scenario may then interrupt on purpose. */

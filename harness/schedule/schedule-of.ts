@@ -1,5 +1,5 @@
 import { optionsOf } from '../results/results.ts';
-import { maskSecrets } from '../secrets/secrets.ts';
+import { maskOutput } from '../secrets/secrets.ts';
 import { maskedSpec } from '../secrets/spec-secrets.ts';
 import type { TestSpec } from '../spec/spec.ts';
 import { writeSchedule } from './schedule-file.ts';
@@ -12,6 +12,6 @@ export function scheduleOf(unmasked: TestSpec, comment?: string): string {
     test: [spec.program === undefined ? ['target', spec.target] : ['bin', spec.program.bin], ...options],
     args: spec.program?.args,
     ...spec.schedule,
-    ...(comment === undefined ? {} : { comment: maskSecrets(comment) }),
+    ...(comment === undefined ? {} : { comment: maskOutput(comment) }),
   });
 }

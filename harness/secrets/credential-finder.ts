@@ -1,6 +1,7 @@
 /** Finds the credentials in an application's traffic and data, so that they can be masked wherever they reappear. */
 
 import { type HttpMessage, headerOf, textOf } from '../races/http-messages.ts';
+import { type ProgramStep } from '../recording/program-steps.ts';
 import { contentOf, isString } from '../sql/sql-tokens.ts';
 import type { DecodedRequest, ExactValue, HttpCall, RedisRequest, SqlRequest } from '../statements/decoded-request.ts';
 import { orUndefined } from '../support/or-undefined.ts';
@@ -71,6 +72,14 @@ export class CredentialFinder {
     if (request?.protocol === 'http') this.#addCall(request);
     else if (request && 'command' in request) this.#addCommand(request);
     else if (request !== undefined) this.#addStatement(request);
+  }
+
+  /** Adds the values that a trace masks in a step. */
+  addStep({ decoded, text, response, rows }: Partial<ProgramStep>): void {
+    this.addRequest(decoded);
+    for (const shown of [decoded ? undefined : text, response?.text]) this.#addData('', shown, { isSent: false });
+    for (const row of rows?.values ?? [])
+      for (const [i, value] of row.entries()) this.#addData(rows?.columns[i] ?? '', value, { isSent: false });
   }
 
   addRow(table: string, row: Readonly<Record<string, unknown>>): void {
@@ -209,9 +218,10 @@ export class CredentialFinder {
   }
 }
 
-/** Masks the credentials in the requests of a trace from now on. */
-export function registerCredentialsOf(steps: readonly { readonly decoded?: DecodedRequest | undefined }[]): void {
+/** Masks the credentials in the steps of a trace from now on, and returns them. */
+export function registerCredentialsOf(steps: readonly Partial<ProgramStep>[]): readonly string[] {
   const finder = new CredentialFinder();
-  for (const { decoded } of steps) finder.addRequest(decoded);
+  for (const step of steps) finder.addStep(step);
   registerCredentials(finder.values);
+  return finder.values;
 }

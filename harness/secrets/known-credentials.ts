@@ -16,8 +16,12 @@ const known = sharedByBundles('credentials', () => ({ recent: new ValueMask(), o
 /** Masks the values in output from now on, even if they are escaped for JSON, SQL, a URL, or a form. */
 export function registerCredentials(values: Iterable<string> = []): void {
   if (known.recent.size > generationSize) [known.older, known.recent] = [known.recent, new ValueMask()];
+  addSpellings(known.recent, values);
+}
+
+export function addSpellings(mask: ValueMask, values: Iterable<string>): void {
   for (const value of values) {
-    known.recent.add(value);
+    mask.add(value);
     if (/^[\w.-]*$/.test(value)) continue;
     const spellings = [
       JSON.stringify(value).slice(1, -1),
@@ -25,8 +29,10 @@ export function registerCredentials(values: Iterable<string> = []): void {
       orUndefined(() => encodeURIComponent(value)) ?? value,
       String(new URLSearchParams({ '': value })).slice(1),
     ];
-    for (const spelling of spellings) known.recent.add(spelling);
+    for (const spelling of spellings) mask.add(spelling);
   }
 }
+
+export const knowsCredentials = (): boolean => known.recent.size + known.older.size > 0;
 
 export const maskKnownCredentials = (text: string): string => known.older.mask(known.recent.mask(text));

@@ -6,10 +6,11 @@
 
 import { orUndefined } from '../support/or-undefined.ts';
 import { isSecretVariable, normalizedName } from './credential-names.ts';
-import { maskKnownCredentials } from './known-credentials.ts';
+import { type Mask, withEncodings } from './encoded-values.ts';
+import { addSpellings, knowsCredentials, maskKnownCredentials } from './known-credentials.ts';
 import { isCredentialField, maskNamedValues } from './named-values.ts';
 import { sharedByBundles } from './shared-state.ts';
-import { secretLengthMin, secretMask } from './value-mask.ts';
+import { secretLengthMin, secretMask, ValueMask } from './value-mask.ts';
 
 export { secretMask };
 
@@ -119,9 +120,22 @@ export function maskSecrets(text: string): string {
 /** The password in MySQL's CREATE USER. */
 const mysqlLogin = /(\bidentified\s+(?:with\s+\w+\s+)?by\s+)'(?:[^']|'')*'?/gi;
 
-/** Like `maskSecrets`, but also masks the credentials that were seen in traffic. It is only for text that is printed or stored. */
-export const maskOutput = (text: string): string =>
-  maskKnownCredentials(maskSecrets(text).replace(jsonWebToken, secretMask));
+const maskSecretsAndTokens: Mask = (text) => maskSecrets(text).replace(jsonWebToken, secretMask);
+const maskAllKnown = withEncodings((text) => maskKnownCredentials(maskSecretsAndTokens(text)));
+
+/**
+ * Like `maskSecrets`, but also masks the credentials that were seen in traffic, and encoded values. It is only for text that is
+ * printed or stored.
+ */
+export const maskOutput: Mask = (text) =>
+  values.size > 0 || knowsCredentials() ? maskAllKnown(text) : maskSecretsAndTokens(text);
+
+/** Like `maskOutput` with only the credentials of one run, so that the result does not depend on the thread's earlier runs. */
+export function maskOfRun(credentials: readonly string[]): Mask {
+  const own = new ValueMask();
+  addSpellings(own, credentials);
+  return withEncodings((text) => own.mask(maskSecretsAndTokens(text)));
+}
 
 /** Like `maskOutput`, but also masks each value that follows the name of a credential. It is meant for payloads. */
 export const maskCredentials = (text: string): string =>
@@ -151,7 +165,7 @@ function mapStrings<Data>(data: Data, replace: (text: string, field: string) => 
   if (!Array.isArray(data) && Object.getPrototypeOf(data) !== Object.prototype) return data;
   let copy: Data | undefined;
   for (const key in data) {
-    const replaced = mapStrings(data[key], replace, key);
+    const replaced = mapStrings(data[key], replace, Array.isArray(data) ? field : key);
     if (Object.is(replaced, data[key])) continue;
     copy ??= (Array.isArray(data) ? [...data] : { ...data }) as Data;
     copy[key] = replaced;
@@ -165,8 +179,12 @@ export const withSecretsMasked = <Data>(data: Data): Data => mapStrings(data, ma
 /** Programs read these fields, so they stay even if a test's password is a word such as `accepted`. */
 const identifierFields = new Set(['kind', 'form', 'status', 'code', 'verb', 'ends', 'pattern', 'scenario', 'valid']);
 
-/** Applies `maskOutput` to the strings of results that are about to be printed or stored. */
-export const withOutputMasked = <Data>(results: Data): Data =>
-  mapStrings(results, (text, field) =>
-    identifierFields.has(field) && /^[a-z-]+$/.test(text) ? text : maskOutput(text),
-  );
+/** These hold names, such as `server1`. */
+const nameFields = new Set(['checker', 'node', 'nodes', 'sides', 'f', 'type']);
+
+const isIdentifier = (text: string, field: string): boolean =>
+  identifierFields.has(field) ? /^[a-z-]+$/.test(text) : nameFields.has(field) && /^[a-z-]+\d{0,2}$/.test(text);
+
+/** Masks the strings of results that are about to be printed or stored. */
+export const withOutputMasked = <Data>(results: Data, mask = maskOutput): Data =>
+  mapStrings(results, (text, field) => (isIdentifier(text, field) ? text : mask(text)));

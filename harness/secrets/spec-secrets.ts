@@ -22,11 +22,13 @@ const upgradesOf = ({ schedule }: TestSpec): string =>
 const maskedSetting = (setting: string): string =>
   /^(?:program-dir|image|bin|bug)=/.test(setting) ? setting : maskSecrets(setting);
 
+export const maskedSettings = (settings: string): string => settings.replace(/[^\s,]+/g, maskedSetting);
+
 /** Returns an entry of a schedule as it may be stored. */
 export const maskedEntry = (entry: string): string =>
   entry.replace(
     upgradeSettings,
-    (all, settings: string) => all.slice(0, all.length - settings.length) + settings.replace(/[^\s,]+/g, maskedSetting),
+    (all, settings: string) => all.slice(0, all.length - settings.length) + maskedSettings(settings),
   );
 
 export function registerSecretsOf(spec: TestSpec): void {

@@ -10,7 +10,7 @@ import type { Verdict } from '../../checkers/checker.ts';
 import { explanationOf } from '../../checkers/explained.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { optionsOf, type Results } from '../../harness/results/results.ts';
-import { maskSecrets } from '../../harness/secrets/secrets.ts';
+import { maskOutput } from '../../harness/secrets/secrets.ts';
 import { maskedSpec } from '../../harness/secrets/spec-secrets.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { displayValue } from '../../history/display.ts';
@@ -148,7 +148,7 @@ export const renderJunit = (runs: readonly { readonly results: Results; readonly
 
 /** Renders a complete document for a test that ended with an error instead of a verdict. */
 export function renderJunitError(spec: TestSpec, error: unknown): string {
-  const text = maskSecrets(error instanceof Error ? error.message : String(error));
+  const text = maskOutput(error instanceof Error ? error.message : String(error));
   const suite = [spec.target, spec.workload, ...spec.nemesis].join(' ');
   const classname = `ftest.${spec.target}.${spec.workload}`;
   return documentOf([

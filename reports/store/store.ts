@@ -23,6 +23,7 @@ import { getOrInsert } from '../../checkers/group-by.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import type { Results } from '../../harness/results/results.ts';
 import type { Journal, RunInput } from '../../harness/run/interfaces.ts';
+import { withFaultMasked } from '../../harness/secrets/run-secrets.ts';
 import { encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
 import { findHistory, type RecordedRun, type RunOrigin } from './recorded-run.ts';
@@ -70,7 +71,7 @@ function storeErrorOf(path: string, error: unknown): StoreFailed {
 
 /** An append-only file of lines. After a partial write, it is truncated to the last complete line. */
 class LineFile {
-  readonly path: string;
+  path: string;
   readonly #fd: number;
   readonly #write: WriteBytes;
   readonly #hash = createHash('sha256');
@@ -132,6 +133,28 @@ class LineFile {
     this.#sha256 = this.#hash.digest('hex');
     return this.#sha256;
   }
+
+  /** Closes the file, and replaces another one with it. */
+  closeAs(path: string): void {
+    this.close();
+    renameSync(this.path, path);
+    this.path = path;
+  }
+}
+
+/** Yields the complete lines of a file, which never has to fit in memory. */
+function* linesOf(path: string): Generator<string> {
+  const [fd, chunk, decoder] = [openSync(path, 'r'), Buffer.allocUnsafe(bufferChars), new TextDecoder()];
+  try {
+    let rest = '';
+    for (let size = readSync(fd, chunk); size > 0; size = readSync(fd, chunk)) {
+      const lines = (rest + decoder.decode(chunk.subarray(0, size), { stream: true })).split('\n');
+      rest = lines.pop()!;
+      yield* lines;
+    }
+  } finally {
+    closeSync(fd);
+  }
 }
 
 /** Compresses a file as a series of gzip members, so that it never has to fit in memory. Uses level 1 for speed. */
@@ -165,6 +188,7 @@ const logTime = (timeNs: number): string =>
 
 /** The files that are written after a run. messages.json keeps the report's messages, so that it can be regenerated. */
 type RunFile =
+  | 'test.json'
   | 'results.json'
   | 'inputs.json'
   | 'messages.json'
@@ -182,30 +206,54 @@ export class StoredRun implements Journal {
   /** The time from which the runtime should record messages. Set only if a report will show them. */
   messagesFromMs: number | undefined;
   readonly #write: WriteBytes;
-  readonly #history: LineFile;
+  readonly origin: RunOrigin;
+  #history: LineFile;
   readonly #logs = new Map<string, LineFile>();
   #closed: { readonly lines: number; readonly sha256: string } | undefined;
 
   constructor(path: string, origin: RunOrigin, write: WriteBytes) {
     this.path = path;
     this.#write = write;
+    this.origin = origin;
     writeFileSync(join(path, 'test.json'), `${JSON.stringify(origin, null, 2)}\n`);
     mkdirSync(join(path, 'nodes'));
     this.#history = new LineFile(join(path, 'history.jsonl'), write);
   }
 
   record(op: Op): void {
-    this.#history.append(`${encodeOp(op)}\n`);
+    this.#history.append(`${encodeOp(withFaultMasked(op))}\n`);
   }
 
   log(node: string, time: number, text: string): void {
-    const log = getOrInsert(this.#logs, node, () => this.#openLog(join(this.path, 'nodes', `${fileName(node)}.log`)));
+    const log = getOrInsert(this.#logs, node, () => this.#open(join(this.path, 'nodes', `${fileName(node)}.log`)));
     log.append(`${logTime(time)} ${text.replaceAll('\n', '\n    ')}\n`);
   }
 
   flush(): void {
     this.#history.flush();
     for (const log of this.#logs.values()) log.flush();
+  }
+
+  /** Replaces the recorded history atomically. Call it before `close`. */
+  replaceHistory(ops: Iterable<Op>): void {
+    const { path } = this.#history;
+    this.#history.close();
+    this.#history = this.#open(`${path}.partial`);
+    for (const op of ops) this.record(op);
+    this.#history.closeAs(path);
+  }
+
+  /** Closes the logs, and applies `edit` to the text of each line. */
+  editLogs(edit: (line: string) => string): void {
+    for (const log of this.#logs.values()) {
+      log.close();
+      const edited = this.#open(`${log.path}.partial`);
+      for (const line of linesOf(log.path)) {
+        const textStart = line.indexOf(' ') + 1;
+        edited.append(`${line.slice(0, textStart)}${edit(line.slice(textStart))}\n`);
+      }
+      edited.closeAs(log.path);
+    }
   }
 
   /** Returns the line count and SHA-256 of the history so far. */
@@ -253,7 +301,7 @@ export class StoredRun implements Journal {
     this.writeFile('results.json', `${JSON.stringify(results, null, 2)}\n`);
   }
 
-  #openLog(path: string): LineFile {
+  #open(path: string): LineFile {
     try {
       return new LineFile(path, this.#write);
     } catch (error) {

@@ -10,7 +10,7 @@ export const bodyBytesMax = 4096;
 const maxOutputLength = 8 * 2 ** 20;
 
 /** Accepts the start of a stream. Returns undefined for an unknown encoding. */
-function decompress(bytes: Buffer, encoding: string): Buffer | undefined {
+export function decompress(bytes: Buffer, encoding: string): Buffer | undefined {
   const { BROTLI_OPERATION_FLUSH, Z_SYNC_FLUSH } = zlib.constants;
   if (encoding === 'br')
     return zlib.brotliDecompressSync(bytes, { finishFlush: BROTLI_OPERATION_FLUSH, maxOutputLength });

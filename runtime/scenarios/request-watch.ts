@@ -11,6 +11,7 @@ import type { ScenarioRequest } from '../../harness/scenarios/scenario.ts';
 import { truncate } from '../../history/display.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { isNetworkError } from './errors.ts';
+import { type SocketCredentials } from './socket-credentials.ts';
 
 type Writable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };
 
@@ -125,6 +126,20 @@ export class RequestWatch {
 
   forgetSince(timeNs: number): void {
     this.#requests = this.#requests.filter(({ startNs }) => startNs < timeNs);
+  }
+
+  /** Passes on the bytes of the scenario's sockets. The channels of HTTP have no bodies of requests. */
+  collect(credentials: SocketCredentials): void {
+    this.#subscribe<{ socket: Socket }>('net.client.socket', ({ socket }) => {
+      if (!this.#isOwn()) return;
+      // Connecting resets a socket's `write`, so this observes the methods beneath it.
+      observeCalls(socket, '_write', (chunk) => credentials.add(socket, true, chunk));
+      observeCalls(socket, '_writev', (writes) => {
+        for (const { chunk } of writes as readonly { chunk: unknown }[]) credentials.add(socket, true, chunk);
+      });
+      observeCalls(socket, 'push', (chunk) => credentials.add(socket, false, chunk));
+      socket.once('close', () => credentials.end(socket));
+    });
   }
 
   /** Records a call of `sql`. */

@@ -30,6 +30,7 @@ import { messageOf, type Outcome, outcomeOf } from './outcome.ts';
 import { RequestWatch } from './request-watch.ts';
 import { ScenarioHolds } from './scenario-holds.ts';
 import type { ScenarioScope } from './scope.ts';
+import { SocketCredentials } from './socket-credentials.ts';
 import { sqlDrivers } from './sql/drivers.ts';
 import { wholeMessageOf } from './whole-message.ts';
 
@@ -67,6 +68,7 @@ export class ScenarioRunner {
   readonly #options: RunnerOptions;
   readonly #requests: RequestWatch;
   readonly #holds: ScenarioHolds;
+  readonly #credentials = new SocketCredentials();
   readonly #warnings = new Set<string>();
   /** The reports that no op has taken yet. */
   readonly #reports: Report[] = [];
@@ -103,6 +105,8 @@ export class ScenarioRunner {
       () => !this.#hasEnded && options.scope.isCurrent(),
       options.signal,
     );
+    // A trial collects its own.
+    if (options.test.spec.trial === undefined) this.#requests.collect(this.#credentials);
     this.#requests.onRequest = () => {
       options.scope.requested?.();
       if (this.#preparation === undefined)
@@ -119,6 +123,7 @@ export class ScenarioRunner {
       requests,
       statements: this.#statements,
       message: this.#message,
+      credentials: this.#credentials.values,
       hasOtherTraffic,
       hasStoppedNode,
       hasFixedPrepare,

@@ -10,6 +10,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { secretNames } from '../../harness/secrets/credential-names.ts';
+import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
 import { registeredSecrets } from '../../harness/secrets/secrets.ts';
 import type { ConnectionFault, ConnectionHits, Link } from '../../harness/spec/fault.ts';
 import type { GateControl, GateOptions } from '../holds/gates.ts';
@@ -21,6 +22,7 @@ import type { Delay } from '../pods/peer-link.ts';
 import { linkKey, type Pod } from '../pods/pod.ts';
 import { listenersIn } from '../pods/sockets.ts';
 import {
+  credentialsPrefix,
   type Delays,
   gateEventPrefix,
   loggedPrefix,
@@ -279,6 +281,7 @@ async function startProxy(id: string, pod: Pod, { proxyIn, onExit }: DelayProxyO
   const proxy = await proxyIn(id)((line) => {
     if (line.startsWith('{')) replies.deliver(JSON.parse(line) as ProxyAnswer);
     else if (line.startsWith(loggedPrefix)) for (const listener of logListeners) listener(line);
+    else if (line.startsWith(credentialsPrefix)) registerCredentials(JSON.parse(line.slice(credentialsPrefix.length)));
     else if (line.startsWith(gateEventPrefix))
       for (const listener of gateListeners) listener(JSON.parse(line.slice(gateEventPrefix.length)));
     else replies.output.push(line);

@@ -52,6 +52,9 @@ export type ProxyAnswer =
 /** The start of an output line that describes a forwarded request, and answers nothing. */
 export const loggedPrefix = '→ ';
 
+/** The start of an output line that has the credentials of a request as JSON, and answers nothing. */
+export const credentialsPrefix = 'credentials ';
+
 /** The start of an output line that has a `GateEvent` as JSON, and answers nothing. */
 export const gateEventPrefix = 'gate ';
 
@@ -89,7 +92,10 @@ export class DelayProxy {
     if (request.type === 'log') {
       request.secrets.forEach(registerSecret);
       setSecretNames(request.names);
-      this.relays.log = new RequestLog((peer, line) => process.stdout.write(`${loggedPrefix}${peer} ${line}\n`));
+      this.relays.log = new RequestLog(
+        (peer, line) => process.stdout.write(`${loggedPrefix}${peer} ${line}\n`),
+        (values) => process.stdout.write(`${credentialsPrefix}${JSON.stringify(values)}\n`),
+      );
       return { type: 'logging' };
     }
     if (request.type === 'install-gates') {

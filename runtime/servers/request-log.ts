@@ -1,6 +1,7 @@
 /** Describes the requests and statements that pass through a proxy, each in one line with its response. */
 import type { Socket } from 'node:net';
 import { shortened } from '../../harness/recording/program-steps.ts';
+import { registerCredentialsOf } from '../../harness/secrets/credential-finder.ts';
 import { shownTextOf } from '../../harness/statements/shown-text.ts';
 import { plural } from '../../history/display.ts';
 import { Conversation, type OpenStep, type Side } from '../protocols/conversation.ts';
@@ -13,10 +14,13 @@ const slowMs = 100;
 
 export class RequestLog {
   readonly #write: (link: string, line: string) => void;
+  readonly #onCredentials: (values: readonly string[]) => void;
   #connections = 0;
   #requests = 0;
 
-  constructor(write: (link: string, line: string) => void) {
+  /** @param onCredentials Gets the values that a line masks, so that another process can mask them too. */
+  constructor(write: (link: string, line: string) => void, onCredentials = (_: readonly string[]): void => {}) {
+    this.#onCredentials = onCredentials;
     this.#write = write;
   }
 
@@ -28,6 +32,8 @@ export class RequestLog {
     let conversation: Conversation | undefined;
     const report = (step: OpenStep): void => {
       const { sentNs, response } = step;
+      const credentials = registerCredentialsOf([step]);
+      if (credentials.length > 0) this.#onCredentials(credentials);
       const tookMs = Math.round(performance.now() - sentNs / 1e6);
       const result = response ? shortened(response.text, 80) : 'no response';
       const loss = isBroken() ? ` ✗ ftest ${response ? 'dropped this response' : 'broke the connection'}` : '';
