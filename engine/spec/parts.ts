@@ -2,6 +2,7 @@
 
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import { type OptionValues, specOptions, withOptions } from '../../harness/options/spec-options.ts';
+import { checkUnmasked } from '../../harness/secrets/spec-secrets.ts';
 import type { CustomParts } from '../../harness/spec/custom-parts.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import { SpecError, type TestSpec } from '../../harness/spec/spec.ts';
@@ -17,7 +18,6 @@ import type { NodeSystem } from '../../node-contract/system.ts';
 import { type RecordedRun, readRun } from '../../reports/store/recorded-run.ts';
 import { findConfig, registryOf, withInputs } from '../config/config.ts';
 import { createRegistry } from '../registry.ts';
-import { checkUnmasked } from '../../harness/secrets/spec-secrets.ts';
 
 export interface Parts<State = unknown, Config = unknown, B extends Body = Body, D extends Description = Description> {
   /**

@@ -11,7 +11,7 @@ import type { ScenarioRequest } from '../../harness/scenarios/scenario.ts';
 import { truncate } from '../../history/display.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { isNetworkError } from './errors.ts';
-import { type SocketCredentials } from './socket-credentials.ts';
+import type { SocketCredentials } from './socket-credentials.ts';
 
 type Writable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };
 
