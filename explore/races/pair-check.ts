@@ -5,7 +5,7 @@ import type { Cause } from '../../harness/causes/application-trace.ts';
 import { inconclusive } from '../../harness/causes/intervention.ts';
 import { forms } from '../../harness/races/forms.ts';
 import { gapKinds } from '../../harness/races/gaps.ts';
-import type { HoldPoint, RaceFinding, RacePair } from '../../harness/races/results.ts';
+import type { HoldPoint, RaceFinding, RaceJob, RacePair } from '../../harness/races/results.ts';
 import { symptoms, type Weight } from '../../harness/races/symptoms.ts';
 import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
 import { displayList } from '../../history/display.ts';
@@ -21,11 +21,14 @@ import { RaceCause } from './race-cause.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import type { SerialRuns } from './serial-runs.ts';
 import { symptomOf } from './symptom-of.ts';
+import type { JobFacts } from './test-requests.ts';
 import { Untestable } from './trials.ts';
 
 const noTimeForCause = 'The time limit left no experiment for its cause. Replay the finding to get one.';
 
 const keyOf = ({ kind, places }: Suspect): string => `${kind} ${places}`;
+
+const labelOfJob = ({ name, kind, trigger, precedesTrigger }: JobFacts): RaceJob => ({ name, kind, trigger: trigger.name, ...(precedesTrigger && { precedesTrigger }) });
 
 export class PairCheck {
   readonly pair: Pair;
@@ -69,7 +72,7 @@ export class PairCheck {
   ) {
     const { form, first, second } = pair;
     const requests = [first, second].slice(0, forms[form].participants);
-    const jobs = requests.flatMap(({ name, job }) => (job ? { name, kind: job.kind, trigger: job.trigger.name } : []));
+    const jobs = requests.flatMap(({ job }) => (job ? labelOfJob(job) : []));
     const { source } = test.trials;
     this.pair = pair;
     this.label = {

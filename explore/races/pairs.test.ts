@@ -19,7 +19,7 @@ const testWith = (...requests) => ({
     rewrites: [],
     ...fields,
   })),
-  jobs: [],
+  jobs: [], idleTicks: [],
   background: { sites: ['poll'] },
   trials: { test: { spec: {} }, source: { kind: 'command' } },
 });

@@ -4,7 +4,7 @@ import { isWords } from '../../checkers/serial/generated-values.ts';
 import type { Change, Json } from '../../checkers/serial/outcome.ts';
 import { overlaps, resourcesOf } from '../../harness/races/access.ts';
 import { mayBeginJob } from '../../harness/races/jobs.ts';
-import type { Statement } from '../../harness/races/trial.ts';
+import type { Background, Statement } from '../../harness/races/trial.ts';
 import type { TestRequest } from './test-requests.ts';
 import type { Run } from './trials.ts';
 
@@ -20,6 +20,15 @@ export function deviationOf({ reply, statements }: TestRequest, index: number, r
   if (status !== reply.status) return `got ${status ?? 'no reply'} instead of ${reply.status ?? 'none'}`;
   if (kind !== reply.kind) return kind === 'ok' ? 'succeeded instead of failing' : 'got an error in its reply';
   return recorded.length === 0 || overlaps(recorded, actual) ? undefined : 'no longer wrote';
+}
+
+/** Whether the requests of a run have used data with the same sites as the given statements, apart from background work. */
+export function sendsSameStatements(statements: readonly Statement[], run: Run, { sites }: Background): boolean {
+  const [given, actual] = [statements, run.statements].map((all) => {
+    const own = all.filter((each) => mayBeginJob(each) && !each.isAfterReply && !each.isFromWorker);
+    return [...new Set(own.map(({ site }) => site))].filter((site) => !sites.includes(site)).sort();
+  });
+  return JSON.stringify(given) === JSON.stringify(actual);
 }
 
 const isState = (value: Json): boolean =>

@@ -22,6 +22,10 @@ export interface RecordedTest {
   readonly jobs: readonly TestJob[];
   /** The names of the jobs that have changed nothing. */
   readonly idleJobs: readonly string[];
+  /** The periodic ones among them. */
+  readonly idleTicks: readonly TestJob[];
+  /** See `Recording.idle`. */
+  readonly plainPollers: readonly string[];
   /** The well-known queue libraries that the application uses. */
   readonly queues: readonly string[];
   /** One statement for each site that was sent outside a request. */
@@ -104,9 +108,9 @@ function gapsOf(
   for (const { name, exclusion } of requests) {
     if (exclusion !== undefined && exclusion !== 'not-replayed') gaps.add(exclusion, [name]);
   }
-  for (const { role, file } of uncompared) {
+  for (const { role, file, isIncidental } of uncompared) {
     if (file === undefined) gaps.add('other-servers', [role]);
-    else gaps.add('files', [`${file} on ${role}`]);
+    else gaps.add(isIncidental ? 'incidental-files' : 'files', [`${file} on ${role}`]);
   }
   return gaps;
 }
@@ -185,6 +189,8 @@ async function recordWith(trials: Trials, ignored: readonly string[]): Promise<R
     requests,
     jobs: [],
     idleJobs: [],
+    idleTicks: [],
+    plainPollers: first.idle.plainPollers ?? [],
     queues: [...new Set(statements.flatMap(({ queue }) => queue?.library ?? []))],
     strayWork,
     backendRoles: first.backendRoles,

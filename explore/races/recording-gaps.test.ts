@@ -165,9 +165,11 @@ describe('data that ftest cannot see', () => {
     return search({ requests, recording: { uncompared: watch.conclude(statements), unreadableLinks } });
   }
 
-  test("the application's changed files are named, except for its logs", async () => {
-    const results = await searchWithUncompared({ written: ['/app/shop.sqlite', '/app/server.log'] });
+  test("the application's changed files are named, and its logs and caches without a warning", async () => {
+    const results = await searchWithUncompared({ written: ['/app/shop.sqlite', '/app/server.log', '/app/cache/a', '/app/cache/b'] });
     expectGap('files', results, '/app/shop.sqlite on app');
+    expectGap('incidental-files', results, '/app/server.log on app', '/app/cache/ on app');
+    expect(results.warnings).toHaveLength(1);
     expectNoGap('other-servers', results);
   });
 

@@ -16,7 +16,7 @@ import type { Course } from './equivalent-orders.ts';
 import { rulesFor } from './jobs/bookkeeping.ts';
 import { mayUseNewId, namesNewRow } from './new-ids.ts';
 import type { Pair } from './pairs.ts';
-import { deviationOf, hasSameReplyKinds, showsRecordedCourse, takeSameCourse } from './recorded-behaviour.ts';
+import { deviationOf, hasSameReplyKinds, sendsSameStatements, showsRecordedCourse, takeSameCourse } from './recorded-behaviour.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import { needsColdRuns, tablesOf } from './test-requests.ts';
 import { type Boot, type Run, Untestable } from './trials.ts';
@@ -240,7 +240,7 @@ export class SerialRuns {
     if (!hasWorked || deviationOf(first, 0, run) !== undefined) throw new Untestable('job-varies');
     if (second.job === undefined && (await this.inOrder([1, 0])).replies[1]?.status === undefined)
       return 'waits for the connection of the job';
-    if (replay === undefined) return undefined;
+    if (replay === undefined && !first.job!.precedesTrigger) return undefined;
     return deviationOf(second, 1, run) && deviationOf(second, 1, await this.inOrder([1, 0]));
   }
 
@@ -255,13 +255,16 @@ export class SerialRuns {
     const moved = await this.inOrder(this.#usualOrder);
     const isTolerated =
       moved.context.issued.length === 0 ||
-      (first === second && showsRecordedCourse(first, moved)) ||
-      this.#takeSameCourse(
-        moved,
-        await this.perform({ type: 'serial', order: this.#usualOrder }, 'main', { sequenceMove: 'none' }),
-      );
+      (first === second && showsRecordedCourse(first, moved) && sendsSameStatements(first.statements, moved, this.#test.background)) ||
+      (await this.#equalsRunWithUsualIds(moved));
     if (first === second) toleratesMove.set(first.signature, isTolerated);
     return isTolerated;
+  }
+
+  /** Other statements can leave the same rows, but have other races. */
+  async #equalsRunWithUsualIds(moved: Run): Promise<boolean> {
+    const usual = await this.perform({ type: 'serial', order: this.#usualOrder }, 'main', { sequenceMove: 'none' });
+    return this.#takeSameCourse(moved, usual) && sendsSameStatements(usual.statements, moved, this.#test.background);
   }
 
   #takeSameCourse(one: Run, other: Run): boolean {

@@ -118,7 +118,8 @@ export class Trials {
         boot,
       ).catch(experiment.jobs === undefined ? undefined : asUntestable),
     );
-    if (missingJob !== undefined) throw new Untestable(missingJob === 0 ? 'job-varies' : 'job-apart');
+    if (missingJob === 0 && !experiment.jobs?.[0]?.precedesTrigger) throw new Untestable('job-varies');
+    if (missingJob !== undefined) throw new Untestable('job-apart');
     if (observation === undefined || failure !== undefined)
       throw new Untestable('test-varies', failure?.split('\n')[0]);
     if (observation.isUnfinished)
@@ -132,6 +133,13 @@ export class Trials {
     const { watched, failure } = await this.#runExperiment(experiment, 'main').then(reportOf, asUntestable);
     if (watched === undefined) throw new Untestable('test-varies', failure?.split('\n')[0]);
     return watched;
+  }
+
+  /** Runs the script `survey`. Throws an Untestable, as `watch` does. */
+  async survey(outline: Outline): Promise<NonNullable<TrialReport['surveyed']>> {
+    const { surveyed, failure } = await this.#runExperiment(plainExperiment(outline), 'main').then(reportOf, asUntestable);
+    if (surveyed === undefined) throw new Untestable('test-varies', failure?.split('\n')[0]);
+    return surveyed;
   }
 
   async #runExperiment(experiment: Experiment, boot: Boot): Promise<Results> {

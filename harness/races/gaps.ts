@@ -102,6 +102,14 @@ export const gapKinds = {
     reason: 'these roles without clients showed no background work within a day',
     remedy: "If they have jobs at fixed times, declare them in the target's cron.",
   },
+  'skipped-timers': {
+    reason: 'frequent timers of these roles fired late while time was skipped, so a scheduler may have dropped a job',
+    remedy: "If the summary counts too few jobs, declare the others in the target's cron.",
+  },
+  'distant-timers': {
+    reason: 'these roles have a timer of more than a day, which was not reached',
+    remedy: "If it starts a job, declare that in the target's cron.",
+  },
   'untested-jobs': {
     reason: 'these jobs were neither raced nor interrupted',
     remedy: 'See the gaps of their pairs, or add an audit and run ftest explore.',
@@ -199,6 +207,10 @@ export const gapKinds = {
     remedy: 'Declare them in databases if ftest supports them, or check them in a scenario.',
   },
   files: { reason: 'data in files, as in SQLite, is not compared', remedy: 'To check it, write a scenario.' },
+  'incidental-files': {
+    reason: 'these files have the names of logs, caches, or locks, and were not compared',
+    remedy: 'If they hold data, check it in a scenario.',
+  },
   'omitted-data': { reason: 'these parts of a database are not compared', remedy: useAudit },
   'unreadable-traffic': {
     reason: 'ftest cannot read the traffic of these links, so it held no request there',

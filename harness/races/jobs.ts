@@ -31,6 +31,8 @@ export interface AwaitedJob {
   readonly isPeriodic: boolean;
   /** Whether it changes data every few seconds. Only the runs that the script starts are then let through. */
   readonly isPerpetual: boolean;
+  /** Set if it is awaited before its trigger, which is then sent only as the other participant. */
+  readonly precedesTrigger?: true;
   /** Whether two at once need two nodes. */
   readonly isOnePerNode: boolean;
   /** The longest pause between two of its statements. */
@@ -73,6 +75,16 @@ export interface EnqueuedTask {
   readonly stop: number;
 }
 
+/** The roles whose timers did not fire at their own times while a day was skipped. */
+export interface SkippedTimers {
+  /** These have a timer that was late again and again. */
+  readonly late: readonly string[];
+  /** Those among them whose timer may stand for others, because it belongs to an event loop, or only checks the clock. */
+  readonly opaque: readonly string[];
+  /** These have a timer that is longer than a day. */
+  readonly unreached: readonly string[];
+}
+
 /** The background work after one request. */
 export interface Activity {
   readonly bursts: readonly Burst[];
@@ -81,6 +93,7 @@ export interface Activity {
   readonly libraries: readonly string[];
   /** The roles that have sent any statement. */
   readonly roles: readonly string[];
+  readonly skippedTimers?: SkippedTimers;
   /** A clause for each command of `cron` that has failed, by its name. */
   readonly failedCommands: Readonly<Record<string, string>>;
 }
@@ -108,3 +121,7 @@ export const readsCatalog = (sql: string): boolean => catalog.test(sql);
 /** Whether a job can begin with the statement. The set-up of a connection and a queue's bookkeeping are not a part of it. */
 export const mayBeginJob = ({ queue, reads, writes, site }: Statement): boolean =>
   queue === undefined && (reads.length + writes.length > 0 || takesLock(site)) && !readsCatalog(site);
+
+/** Returns the site of a statement that can begin a job, or the task that a statement enqueues. */
+export const workOf = (statement: Statement): string | undefined =>
+  mayBeginJob(statement) ? statement.site : statement.queue?.task;

@@ -66,6 +66,8 @@ export interface RaceJob {
   readonly kind: 'task' | 'tick' | 'follow-up';
   /** The name of the request after which it runs. */
   readonly trigger: string;
+  /** Set if it runs on its own schedule, and has met that request instead of following it. */
+  readonly precedesTrigger?: true;
 }
 
 /** A difference from all serial orders that has appeared again after another boot with another seed. */

@@ -101,7 +101,9 @@ export type Script =
     }
   | { readonly type: 'restart' }
   /** Sends the request, and records the background work of the following day. Time is skipped after `watchMs`. */
-  | { readonly type: 'watch'; readonly watchMs: number };
+  | { readonly type: 'watch'; readonly watchMs: number }
+  /** Sends the request, and wakes these roles at every full minute of the following day. */
+  | { readonly type: 'survey'; readonly roles: readonly string[] };
 
 /** The activity of the application without requests. */
 export interface Background {
@@ -114,8 +116,10 @@ export interface Background {
   readonly roles: readonly string[];
   /** Whether some work is so rare that only a whole day shows it. */
   readonly hasDistantJobs?: boolean;
-  /** Whether it uses a scheduler that drops a late run, so that skipped time needs more stops. */
-  readonly hasStrictScheduler?: boolean;
+  /** Those of `sites` that are the application's own work, and not that of a queue or a connection. */
+  readonly workSites?: readonly string[];
+  /** The minutes of the day, in UTC, at which work starts that no pending timer announces. */
+  readonly scheduledMinutes?: readonly number[];
   /** The longest pause within any job, and the longest time for which jobs have been at work. */
   readonly gapMs?: number;
   readonly workMs?: number;
@@ -220,6 +224,8 @@ export interface RecordedRequest {
 export interface UncomparedData {
   readonly role: string;
   readonly file?: string;
+  /** Set if its name suggests a log or a cache. It may then be a whole folder. */
+  readonly isIncidental?: true;
 }
 
 export interface Recording extends Pick<DataRules, 'idColumns'> {
@@ -245,6 +251,8 @@ export interface Recording extends Pick<DataRules, 'idColumns'> {
     readonly background: Background;
     /** The nodes that have sent statements about data. */
     readonly nodes: readonly string[];
+    /** The roles that poll every few seconds, and have loaded no scheduler that is known to drop a late run. */
+    readonly plainPollers?: readonly string[];
     /** Whether something wrote long after the test and never again, as a job does that is scheduled at the start. */
     readonly hasDelayedStart: boolean;
     /** One statement for each site that has been sent outside a request, during the test or after it. */
@@ -288,6 +296,8 @@ export interface TrialReport {
   readonly observation?: Observation;
   /** The result of the script `watch`. The changes are those after the request's reply. */
   readonly watched?: { readonly activity: Activity; readonly changes: readonly Change[] };
+  /** The result of the script `survey`: the minutes of the day at which each site or task has appeared. */
+  readonly surveyed?: readonly (readonly [work: string, minutes: readonly number[]])[];
   /** The index of a job of the experiment that has not started. */
   readonly missingJob?: number;
 }

@@ -1,16 +1,14 @@
 /** The calls between an application's own nodes. They show which nodes work for a request, as behind a reverse proxy. */
 
 import { getOrInsert } from '../../checkers/group-by.ts';
+import { matchesKnown } from '../../harness/races/known-programs.ts';
 import type { Link } from '../../harness/spec/fault.ts';
 import type { ContainerPlan, ContainerSystem } from '../../harness/systems/container-system.ts';
 import { plansOf } from '../../harness/systems/validate-target.ts';
 import type { TrialSetting } from './setting.ts';
 
-/** Apache is missing, because it often runs the application itself. */
-const proxyProgram = /(?:^|\/)(?:caddy|envoy|haproxy|nginx|traefik)$/;
-
 const runsProxy = ({ entrypoint, command, container }: ContainerPlan): boolean =>
-  [entrypoint, command, container?.image.config.command].some((words) => proxyProgram.test(words?.[0] ?? ''));
+  matchesKnown('proxyCommand', [entrypoint, command, container?.image.config.command].flatMap((words) => words?.[0] ?? []));
 
 export class CallGraph {
   /** The nodes to which a proxy passes the test's requests. */

@@ -16,6 +16,7 @@ import type { DataWatch } from './data/data-watch.ts';
 import { type Exchange, Exchanges } from './exchanges.ts';
 import { forward } from './forward.ts';
 import { ActivityWatch } from './jobs/activity-watch.ts';
+import { surveyMinutes } from './jobs/minute-survey.ts';
 import { ScriptRunner } from './script-runner.ts';
 import { Participants } from './scripts/participants.ts';
 import { moveSequences } from './sequence-moves.ts';
@@ -52,6 +53,10 @@ export class ExperimentRun {
       const watch = new ActivityWatch(this.#setting, background, this.#data);
       return { watched: await watch.run(() => this.#application.send(first), script.watchMs) };
     }
+    if (script.type === 'survey') {
+      await this.#application.send(first);
+      return { surveyed: await surveyMinutes(this.#setting, script.roles) };
+    }
     this.#exchanges.add(position, { request: first });
     const participants = new Participants(this.#setting, this.#experiment, this.#application);
     const runner = new ScriptRunner(participants, this.#data);
@@ -84,6 +89,7 @@ export class ExperimentRun {
   /** Resolves with the index of a job that has not come. */
   async #triggerJobs(participants: Participants, trigger: HttpRequest): Promise<number | undefined> {
     const { position, setUp, jobs, sharesTrigger } = this.#experiment;
+    if (jobs![0]!.precedesTrigger) return participants.sendBefore(trigger, async () => {}, [0]);
     const send = (request: HttpRequest, awaited: readonly number[], at?: Position): Promise<number | undefined> =>
       participants.sendBefore(
         request,

@@ -4,6 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { groupBy } from '../../checkers/group-by.ts';
 import type { Change } from '../../checkers/serial/outcome.ts';
 import { overlaps } from '../../harness/races/access.ts';
+import { mayBeginJob } from '../../harness/races/jobs.ts';
+import { matchesKnown } from '../../harness/races/known-programs.ts';
 import type { Recording, Statement } from '../../harness/races/trial.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { DataWatch } from './data/data-watch.ts';
@@ -18,9 +20,6 @@ const backlog = { writesMin: 3, periodsMax: 9, statementsMax: 3000 };
 
 /** Ordinary runs do not wait for slower polls. */
 export const pollMsMax = 5500;
-
-/** The packages of Node.js that drop a run whose time has passed. */
-const strictScheduler = /\/node_modules\/(?:node-cron|cron)\//;
 
 interface Visit {
   readonly statement: Statement;
@@ -66,6 +65,14 @@ function pollMsOf({ bySite }: Period): number {
   return Math.ceil(gapsMs.reduce((longest, ms) => (ms <= pollMsMax ? Math.max(longest, ms) : longest), 0));
 }
 
+/** Returns the nodes of `Recording.idle.plainPollers`. */
+function plainPollersIn(visits: readonly Visit[], watchedMs: number, scope: TrialSetting['scope']): readonly string[] {
+  const polls = [...groupBy(visits, ({ statement: { from, site } }) => `${from} ${site}`).values()];
+  const nodes = polls.flatMap((each) => (each.length * pollMsMax >= watchedMs ? each[0]!.statement.from : []));
+  const isPlain = (node: string): boolean => !matchesKnown('strictSchedulerFile', scope.programsOf?.(node).loadedFiles() ?? []);
+  return [...new Set(nodes)].filter(isPlain);
+}
+
 /**
  * The first of two equal periods lets the work of the last requests finish.
  *
@@ -100,8 +107,9 @@ export async function watchIdle(
       pollMs: pollMsOf(period),
       watchedMs,
       roles: [...new Set(statements.map(({ from }) => watch.roleOf(from)))],
-      hasStrictScheduler: scope.hasLoaded?.(strictScheduler) === true,
+      workSites: [...period.bySite].flatMap(([site, [first]]) => (mayBeginJob(first!.statement) ? site : [])),
     },
+    plainPollers: plainPollersIn(visits, watchedMs, scope).map((node) => watch.roleOf(node)),
     changes: period.changes,
     nodes: [
       ...new Set(

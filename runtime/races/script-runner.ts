@@ -13,7 +13,7 @@ import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import { maskCredentials } from '../../harness/secrets/secrets.ts';
 import type { DataWatch } from './data/data-watch.ts';
 import { withoutIdlePolls } from './jobs/idle-polls.ts';
-import { daySteps, retrySteps } from './jobs/time-skips.ts';
+import { daySteps, retrySteps } from './jobs/regular-stops.ts';
 import { crashAndRetry, interruptJob, loseResponses, restartNode, runBesideJob } from './scripts/interruptions.ts';
 import type { Participants } from './scripts/participants.ts';
 import { Race } from './scripts/race.ts';

@@ -4,9 +4,15 @@ import type { Statement, UncomparedData } from '../../harness/races/trial.ts';
 import { defaultRole, type NamedNode } from '../cluster/addresses.ts';
 import type { TrialSetting } from './setting.ts';
 
-/** Logs, compiled code, and the files with which processes find each other. */
-const incidentalFile =
-  /\.(?:log(?:\.\d+)?|out|pid|lock|pyc)$|\/(?:logs?|\.?cache|__pycache__|hsperfdata_\w+|[\w.-]*compile-cache[\w.-]*)\/|-shm$/;
+/** Logs, compiled code, and the files with which processes find each other. Such a name only makes the gap less prominent. */
+const incidentalFile = /\.(?:log(?:\.\d+)?|out|pid|lock|pyc)$|-shm$/;
+const incidentalFolder = /^.*?\/(?:logs?|\.?cache|__pycache__|hsperfdata_\w+|[\w.-]*compile-cache[\w.-]*)\//;
+
+function describeFiles(role: string, paths: readonly string[]): readonly UncomparedData[] {
+  const files = new Set(paths.map((path) => incidentalFolder.exec(path)?.[0] ?? path));
+  const isIncidental = (file: string): boolean => incidentalFolder.test(file) || incidentalFile.test(file);
+  return [...files].map((file) => ({ role, file, ...(isIncidental(file) && { isIncidental: true }) }));
+}
 
 export class UncomparedDataWatch {
   readonly #setting: TrialSetting;
@@ -31,9 +37,8 @@ export class UncomparedDataWatch {
     return this.#nodes.flatMap(({ node, role = defaultRole }): readonly UncomparedData[] => {
       if (receivers.has(node) || receivers.has(role)) return [{ role }];
       const before = this.#filesBefore.get(node)!;
-      return [...this.#filesOf(node)]
-        .filter(([path, version]) => before.get(path) !== version && !incidentalFile.test(path))
-        .map(([file]) => ({ role, file }));
+      const changed = [...this.#filesOf(node)].flatMap(([path, version]) => (before.get(path) === version ? [] : path));
+      return describeFiles(role, changed);
     });
   }
 

@@ -4,6 +4,31 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import type { Random } from '../../harness/support/random.ts';
 
+/** A timer of a program, or a wait with a timeout. An event loop under the supervisor shows only its earliest. */
+export interface PendingTimer {
+  /** The same for the successive timers of one thread or one function on one node. */
+  readonly id: string;
+  /** A wall time. */
+  readonly dueMs: number;
+  readonly lengthMs: number;
+  /** An `unreferenced` timer is one of Node.js that does not keep its program alive. */
+  readonly kind: 'native' | 'referenced' | 'unreferenced';
+}
+
+/** A view from outside of the programs that a simulated node is running now. */
+export interface NodePrograms {
+  readonly isFrozen: boolean;
+  /** Grows whenever the node sends something to another. */
+  readonly sentSegments: number;
+  /** Returns the command lines of its native processes. */
+  titles(): readonly string[];
+  /** Returns the files that Node.js programs outside the supervisor have loaded. */
+  loadedFiles(): readonly string[];
+  timers(): readonly PendingTimer[];
+  /** Lets the overdue waits of child processes end before those of their parents. */
+  delayParents(): void;
+}
+
 export interface ScenarioScope {
   /** Starts the scenario. `onUncaught` receives its uncaught exceptions and unhandled rejections. */
   run(start: () => void, onUncaught: (error: unknown) => void): void;
@@ -27,10 +52,8 @@ export interface ScenarioScope {
   fileVersionsOf?(node: string): ReadonlyMap<string, string> | undefined;
   /** Stops the programs of these nodes until the returned function is called. It is not recorded as a fault. Absent in real time. */
   freeze?(nodes: readonly string[]): () => void;
-  /** Whether a node runs a server that replaces a worker process which has been silent for a while. Absent in real time. */
-  hasWatchdog?(node: string): boolean;
-  /** Whether a Node.js program outside the supervisor has loaded such a file. Absent in real time. */
-  hasLoaded?(path: RegExp): boolean;
+  /** Absent in real time. */
+  programsOf?(node: string): NodePrograms;
   /** Gives the steps that follow from `send` this number as their `op`. */
   numbered?<Result>(index: number, send: () => Result): Result;
 }

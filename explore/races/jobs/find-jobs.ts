@@ -9,7 +9,8 @@ import { runInOrder } from '../ordered-tasks.ts';
 import type { RecordedTest } from '../recorded-test.ts';
 import { needsColdRuns, type TestRequest } from '../test-requests.ts';
 import { Untestable } from '../trials.ts';
-import { jobsAfter, renamed, type TestJob, type WatchedRequest } from './test-jobs.ts';
+import { findScheduledMinutes } from './scheduled-minutes.ts';
+import { idleTicksOf, jobsAfter, renamed, type TestJob, type WatchedRequest } from './test-jobs.ts';
 import { nameOfUnit, unitsOf, type WorkUnit } from './work-units.ts';
 
 const triggersMax = 40;
@@ -47,9 +48,11 @@ class JobFinder {
   readonly #test: RecordedTest;
   readonly #workerRoles: readonly string[];
   readonly #watched = new Map<TestRequest, WatchedRequest>();
+  readonly #storedNames: readonly string[];
   #background: Background;
 
-  constructor(test: RecordedTest) {
+  constructor(test: RecordedTest, storedNames: readonly string[]) {
+    this.#storedNames = storedNames;
     this.#test = test;
     this.#workerRoles = (test.trials.test.workerRoles ?? []).filter((role) => !test.backendRoles.includes(role));
     this.#background = { ...test.background, roles: [...test.background.roles, ...this.#workerRoles] };
@@ -61,7 +64,7 @@ class JobFinder {
     const usable = requests.filter((each) => each.exclusion === undefined && mayWriteItself(each));
     const last = usable.findLast(({ isWriting }) => isWriting) ?? usable.at(-1);
     if (last === undefined) return;
-    await this.#watch(last, strayWork.length > 0 ? this.#background.watchedMs : 0);
+    await this.#watchFirst(last, strayWork.length > 0 ? this.#background.watchedMs : 0);
     const { bursts = [] } = this.#watched.get(last)?.activity ?? {};
     const newRoles = bursts.flatMap(({ role, stop }) =>
       stop > 0 && !this.#background.roles.includes(role) ? role : [],
@@ -102,7 +105,7 @@ class JobFinder {
     );
   }
 
-  conclude(storedNames: readonly string[]): RecordedTest {
+  conclude(): RecordedTest {
     const { requests } = this.#test;
     const all = [...this.#watched.values()].sort((a, b) => a.trigger.index - b.trigger.index);
     const beforeReplies = requests
@@ -115,7 +118,7 @@ class JobFinder {
     };
     const jobs = withStoredNames(
       withKnownNames(all.flatMap((watched) => jobsAfter(watched, surroundings))),
-      storedNames,
+      this.#storedNames,
     );
     const units = all.flatMap((watched) => watched.units);
     const heard = [
@@ -132,6 +135,7 @@ class JobFinder {
     return {
       ...this.#test,
       jobs,
+      idleTicks: withStoredNames(idleTicksOf(all, jobs, surroundings), this.#storedNames.filter((name) => !jobs.some((job) => job.name === name))),
       idleJobs: this.#idleJobsOf(all, jobs),
       queues: [...new Set([...this.#test.queues, ...all.flatMap(({ activity }) => activity.libraries)])],
       background: {
@@ -162,6 +166,19 @@ class JobFinder {
     return [...new Set(names)].filter((name) => !jobs.some((job) => job.name === name));
   }
 
+  /** Repeats the watch with further stops if it has missed scheduled work. The replay of a task's finding needs none. */
+  async #watchFirst(trigger: TestRequest, watchMs: number): Promise<void> {
+    await this.#watch(trigger, watchMs);
+    const watched = this.#watched.get(trigger);
+    if (watched === undefined) return;
+    const isTask = (stored: string): boolean => watched.activity.tasks.some(({ name }) => stored === `job ${name}`);
+    if (this.#storedNames.length > 0 && this.#storedNames.every(isTask)) return;
+    const scheduledMinutes = await findScheduledMinutes(this.#test, watched);
+    if (scheduledMinutes.length === 0) return;
+    this.#background = { ...this.#background, scheduledMinutes };
+    await this.#watch(trigger, watchMs);
+  }
+
   async #watch(trigger: TestRequest, watchMs: number): Promise<void> {
     const { trials, requests, gaps } = this.#test;
     const background = this.#background;
@@ -174,6 +191,8 @@ class JobFinder {
         'cron-failed',
         failures.map(([name, failure]) => `${name} (${failure})`),
       );
+      const { late = [], unreached = [] } = watched.activity.skippedTimers ?? {};
+      gaps.add('skipped-timers', late).add('distant-timers', unreached);
       this.#watched.set(trigger, { ...watched, trigger, units: unitsOf(watched.activity, background) });
     } catch (error) {
       if (!(error instanceof Untestable)) throw error;
@@ -188,7 +207,7 @@ export async function withJobs(
   width: number,
   storedNames: readonly string[],
 ): Promise<RecordedTest> {
-  const finder = new JobFinder(test);
+  const finder = new JobFinder(test, storedNames);
   await finder.watchAll(width);
-  return finder.conclude(storedNames);
+  return finder.conclude();
 }

@@ -18,19 +18,22 @@ function namesOf(tests: readonly RecordedTest[], pairs: readonly RacePair[]) {
   const idle = new Set(
     tests.flatMap(({ idleJobs }) => idleJobs).filter((name) => !tested.has(name) && !untested.has(name)),
   );
-  return { tested, untested, idle };
+  const idleRaced = new Set([...idle].filter((name) => raced.has(name)));
+  return { tested, untested, idle, idleRaced };
 }
 
 export function jobCountsOf(
   tests: readonly RecordedTest[],
   pairs: readonly RacePair[],
 ): Pick<RaceCounts, 'jobs' | 'jobsTested'> {
-  const { tested, untested, idle } = namesOf(tests, pairs);
+  const { tested, untested, idle, idleRaced } = namesOf(tests, pairs);
   const jobs = tested.size + untested.size + idle.size;
-  return jobs === 0 ? {} : { jobs, jobsTested: tested.size };
+  return jobs === 0 ? {} : { jobs, jobsTested: tested.size + idleRaced.size };
 }
 
 export function noteUntestedJobs(gaps: Gaps, tests: readonly RecordedTest[], pairs: readonly RacePair[]): void {
-  const { untested, idle } = namesOf(tests, pairs);
-  gaps.add('untested-jobs', untested).add('idle-jobs', idle);
+  const { untested, idle, idleRaced } = namesOf(tests, pairs);
+  gaps.add('untested-jobs', untested);
+  gaps.add('idle-jobs', [...idle].filter((name) => !idleRaced.has(name)));
+  gaps.add('idle-jobs', idleRaced, 'these jobs changed no data after any request, so they were only raced with half-done requests');
 }

@@ -11,6 +11,7 @@ import type { Pair } from '../pairs.ts';
 import type { RecordedTest } from '../recorded-test.ts';
 import { Replays } from '../replays.ts';
 import type { TestRequest } from '../test-requests.ts';
+import { cleanUpPairsOf } from './clean-up-pairs.ts';
 import { afterClaim, type TestJob } from './test-jobs.ts';
 
 /** Work that starts this soon after a reply is already held as a part of its request. */
@@ -147,9 +148,10 @@ class JobPairs {
 export function jobPairsOf(test: RecordedTest, keepsAll: boolean): readonly Pair[] {
   const chooser = new JobPairs(test, keepsAll);
   const distanceOf = ({ first, second }: Pair): number => second.index - first.index;
-  return test.jobs
+  const pairs = test.jobs
     .flatMap((job) => chooser.of(job))
     .sort((a, b) => distanceOf(a) - distanceOf(b) || Number(a.first.job!.isDistant) - Number(b.first.job!.isDistant));
+  return [...pairs, ...cleanUpPairsOf(test, pairs, keepsAll)];
 }
 
 /** Returns each job with the other jobs and requests that use its data, whether or not they can be paired. */

@@ -129,21 +129,35 @@ function factsOf(
   };
 }
 
+/** @param runs Units with the same signature, of which the first describes the job. */
+function jobOf(runs: readonly WorkUnit[], watched: WatchedRequest, surroundings: Surroundings): TestJob {
+  const { statements, startMs, endMs } = runs[0]!;
+  const changes = changesOf(runs[0]!, watched);
+  const signature = signatureOf(runs[0]!);
+  const job = factsOf(runs, watched, surroundings);
+  const places = tablesOf(changes);
+  const resources = resourcesOf([...ofApplication(statements), { reads: [], writes: places }]);
+  const behaviour = { statements, changes, places, touches: [], rewrites: [], reply: { kind: 'ok' } } as const;
+  const identity = { job, name: job.name, signature, codePath: signature };
+  const isWriting = changes.length > 0;
+  return { ...watched.trigger, ...identity, ...behaviour, ...resources, isWriting, durationMs: endMs - startMs };
+}
+
 /** Returns the first run of each distinct job after one request. */
-export function jobsAfter(watched: WatchedRequest, surroundings: Surroundings): readonly TestJob[] {
-  return [...groupBy(watched.units, signatureOf)].flatMap(([signature, runs]): TestJob[] => {
-    const { statements, startMs, endMs } = runs[0]!;
-    const changes = changesOf(runs[0]!, watched);
-    if (changes.length === 0) return [];
-    const job = factsOf(runs, watched, surroundings);
-    const places = tablesOf(changes);
-    const resources = resourcesOf([...ofApplication(statements), { reads: [], writes: places }]);
-    const behaviour = { statements, changes, places, touches: [], rewrites: [], reply: { kind: 'ok' } } as const;
-    const identity = { job, name: job.name, signature, codePath: signature };
-    return [
-      { ...watched.trigger, ...identity, ...behaviour, ...resources, isWriting: true, durationMs: endMs - startMs },
-    ];
-  });
+export const jobsAfter = (watched: WatchedRequest, surroundings: Surroundings): readonly TestJob[] =>
+  [...groupBy(watched.units, signatureOf).values()]
+    .map((runs) => jobOf(runs, watched, surroundings))
+    .filter(({ isWriting }) => isWriting);
+
+/** Returns the periodic work that has changed nothing after any request. */
+export function idleTicksOf(all: readonly WatchedRequest[], jobs: readonly TestJob[], surroundings: Surroundings): readonly TestJob[] {
+  const working = new Set(jobs.flatMap(({ job }) => job.sites));
+  const isIdleTick = ({ isPeriodic, entry, tasks }: WorkUnit): boolean =>
+    isPeriodic && !working.has(entry) && tasks.every(({ atMs }) => atMs > 0);
+  const ticks = all.flatMap((watched) =>
+    [...groupBy(watched.units.filter(isIdleTick), signatureOf).values()].map(([first]) => jobOf([first!], watched, surroundings)),
+  );
+  return [...groupBy(ticks, ({ signature }) => signature).values()].map(([first]) => first!);
 }
 
 export const renamed = (job: TestJob, name: string): TestJob => ({ ...job, name, job: { ...job.job, name } });

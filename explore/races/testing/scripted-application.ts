@@ -2,6 +2,7 @@
 
 import type { Json, Reply } from '../../../checkers/serial/outcome.ts';
 import type { HarvestedRequest } from '../../../harness/harvest/harvest.ts';
+import type { SkippedTimers } from '../../../harness/races/jobs.ts';
 import type { RequestSource } from '../../../harness/races/request-source.ts';
 import type { Observation, Recording, Script, Trial, TrialReport } from '../../../harness/races/trial.ts';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
@@ -30,6 +31,8 @@ export interface ScriptedJob {
   readonly handle: Handler;
   /** Default: it runs once, directly after its request. */
   readonly schedule?: 'hourly' | 'constant';
+  /** The minute of the day at which time must stop, because the job's scheduler drops a late run. */
+  readonly minute?: number;
   /** Whether it is not run again after a crash. */
   readonly isLostInCrash?: boolean;
 }
@@ -70,6 +73,7 @@ export interface ScriptedApplication extends Pick<RacedTest, 'webhooks' | 'notif
   /** Whether a node exits in this trial. */
   exits?(facts: TrialFacts): boolean;
   readonly failedCommands?: Readonly<Record<string, string>>;
+  readonly skippedTimers?: SkippedTimers;
   /** These replace parts of a trial's report, for the facts that only a real runtime can observe. */
   readonly recording?: Partial<Recording>;
   observation?(facts: TrialFacts): Partial<Observation> | false;

@@ -53,7 +53,8 @@ export class ScriptedExperiment {
     const cluster = this.#cluster;
     const { position, setUp, jobs = [], sharesTrigger } = this.#experiment;
     cluster.serveBefore(position);
-    for (const trigger of this.#requests.slice(0, sharesTrigger ? 1 : jobs.length)) cluster.run(trigger.handle);
+    const triggerCount = sharesTrigger ? 1 : jobs.filter(({ precedesTrigger }) => !precedesTrigger).length;
+    for (const trigger of this.#requests.slice(0, triggerCount)) cluster.run(trigger.handle);
     for (const each of setUp) cluster.serve(cluster.requestAt(each.position));
     cluster.mark();
   }

@@ -5,6 +5,7 @@ import type { HarvestedRequest } from '../../../harness/harvest/harvest.ts';
 import { resourcesOf } from '../../../harness/races/access.ts';
 import type { Burst } from '../../../harness/races/jobs.ts';
 import type {
+  Experiment,
   Position,
   RecordedRequest,
   Recording,
@@ -109,21 +110,28 @@ function burstAt(stop: number, statements: readonly Statement[]): Burst {
   };
 }
 
-export function watch(cluster: ScriptedCluster, position: Position): NonNullable<TrialReport['watched']> {
+export function watch(cluster: ScriptedCluster, { position, background }: Experiment): NonNullable<TrialReport['watched']> {
   const { handle, job } = cluster.requestAt(position);
   cluster.serveBefore(position);
   const tasks = cluster
     .run(handle)
     .flatMap(({ queue }) => (queue?.task ? { name: queue.task, library: queue.library, atMs: 0, stop: 0 } : []));
   cluster.mark();
-  const stops = job === undefined ? [] : stopsBySchedule[job.schedule ?? 'once'];
+  const isDropped = job?.minute !== undefined && !background.scheduledMinutes?.includes(job.minute);
+  const stops = job === undefined || isDropped ? [] : stopsBySchedule[job.schedule ?? 'once'];
   const bursts = stops.map((stop) => burstAt(stop, cluster.run(job?.handle, { from: 'worker1' })));
   const activity = {
     bursts,
     tasks,
     libraries: tasks.map(({ library }) => library),
     roles: bursts.map(({ role }) => role),
+    skippedTimers: cluster.application.skippedTimers ?? { late: [], opaque: [], unreached: [] },
     failedCommands: cluster.application.failedCommands ?? {},
   };
   return { activity, changes: cluster.database.changes() };
 }
+
+export const survey = (cluster: ScriptedCluster): NonNullable<TrialReport['surveyed']> =>
+  cluster.application.requests.flatMap(({ job }) =>
+    job?.minute === undefined ? [] : cluster.run(job.handle).map(({ site }) => [site, [job.minute!]] as const),
+  );

@@ -13,7 +13,7 @@ import { type RacedTest, Trials } from '../trials.ts';
 import type { ScriptedApplication, TrialFacts } from './scripted-application.ts';
 import { ScriptedCluster } from './scripted-cluster.ts';
 import { ScriptedExperiment } from './scripted-experiment.ts';
-import { record, watch } from './scripted-recording.ts';
+import { record, survey, watch } from './scripted-recording.ts';
 
 export interface ScriptedResults extends RaceSearchResults {
   /** The trials that the search has run, in order. */
@@ -56,7 +56,8 @@ const factsOf = ({ seed, trial }: TestSpec): TrialFacts => ({
 function reportOf(cluster: ScriptedCluster, facts: TrialFacts): TrialReport {
   const { experiment } = facts;
   if (experiment === undefined) return { recording: record(cluster) };
-  if (experiment.script.type === 'watch') return { watched: watch(cluster, experiment.position) };
+  if (experiment.script.type === 'watch') return { watched: watch(cluster, experiment) };
+  if (experiment.script.type === 'survey') return { surveyed: survey(cluster) };
   const observation = new ScriptedExperiment(cluster, experiment).observe();
   return { observation: { ...observation, ...cluster.application.observation?.(facts) } };
 }

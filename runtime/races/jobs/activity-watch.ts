@@ -22,8 +22,10 @@ import {
   untilQuiet,
 } from '../statement-watch.ts';
 import { Timeline } from '../timeline.ts';
+import { LateTimers } from './late-timers.ts';
 import { runCommand } from './run-command.ts';
-import { daySteps, stopsOf, TimeSkips } from './time-skips.ts';
+import { daySteps, stopsOf } from './regular-stops.ts';
+import { TimeSkips } from './time-skips.ts';
 
 /** A request's statements are delayed by this, so that one which it does not await is still pending at its reply. */
 const statementDelayMs = 10;
@@ -70,6 +72,7 @@ export class ActivityWatch {
   readonly #data: DataWatch;
   readonly #watch: StatementWatch;
   readonly #skips: TimeSkips;
+  readonly #lateTimers = new LateTimers();
   readonly #bursts: OpenBurst[] = [];
   readonly #waiting: OpenBurst[] = [];
   readonly #tasks: EnqueuedTask[] = [];
@@ -97,7 +100,7 @@ export class ActivityWatch {
     this.#background = background;
     this.#data = data;
     this.#watch = new StatementWatch(setting);
-    this.#skips = new TimeSkips(setting, background.roles);
+    this.#skips = new TimeSkips(setting, background);
     this.#watch.listener = { arrived: (seen) => this.#arrived(seen) };
   }
 
@@ -117,16 +120,20 @@ export class ActivityWatch {
     await this.#data.mark();
     this.#isMarked = true;
     this.#noteMail();
-    const stops = stopsOf(daySteps, Date.now() + this.#background.watchedMs, this.#background);
+    const stops = stopsOf(daySteps, Date.now() + this.#background.watchedMs);
     await sleep(watchMs);
     const early = await this.#endPeriod();
     await this.#data.mark();
     const isBusy = this.#background.watchedMs < busyWatchMsMax;
-    await this.#skips.walk(
-      stops.filter((_, index) => !isBusy || (stops.length - 1 - index) % busyStride === 0),
-      () => this.#awaitQuiet(),
-      () => this.#stop++,
-    );
+    await this.#skips.walk({
+      stops: stops.filter((_, index) => !isBusy || (stops.length - 1 - index) % busyStride === 0),
+      beforeStop: (timers) => {
+        this.#stop++;
+        this.#lateTimers.note(timers, Date.now());
+      },
+      atStop: () => this.#awaitQuiet(),
+    });
+    await this.#skips.awaitDroppedPolls();
     const changes = [...early, ...(await this.#endPeriod())];
     // A statement that is in flight would not match the trace.
     const thaw = this.#setting.scope.freeze!(this.#setting.nodes.flatMap(({ node, url }) => (url ? [] : node)));
@@ -158,10 +165,10 @@ export class ActivityWatch {
   }
 
   #arrived(seen: SeenStatement): boolean {
-    const { statement, gated } = seen;
+    const { statement } = seen;
     const { queue, site, from, isFromWorker } = statement;
     const isNew = mayBeginJob(statement) && !this.#background.sites.includes(site);
-    this.#skips.wake(gated.to);
+    this.#skips.note(seen);
     const mayPause = this.#stop === 0 || statement.protocol === 'http' || statement.writes.length > 0;
     if (isNew && this.#watch.statements.length < statementsMax)
       this.#workedMs = Math.max(this.#workedMs, performance.now() + (mayPause ? newWorkMs : 0));
@@ -308,6 +315,7 @@ export class ActivityWatch {
       tasks: this.#tasks.map((task) => ({ ...task, atMs: task.atMs - this.#repliedMs })),
       libraries: [...new Set(this.#watch.statements.flatMap(({ queue }) => queue?.library ?? []))],
       roles: [...new Set(this.#watch.statements.map(({ from }) => this.#watch.roleOf(from)))],
+      skippedTimers: this.#lateTimers.summary,
       failedCommands: this.#failedCommands,
     };
   }

@@ -5,7 +5,8 @@ import type { Background } from '../../../harness/races/trial.ts';
 import type { TrialSetting } from '../setting.ts';
 import { roundTripMsMax, type SeenStatement, settling, untilQuiet } from '../statement-watch.ts';
 import { runCommand } from './run-command.ts';
-import { retrySteps, type Steps, stopsOf, TimeSkips } from './time-skips.ts';
+import { retrySteps, type Steps, stopsOf } from './regular-stops.ts';
+import { TimeSkips, type Walk } from './time-skips.ts';
 
 /** One command may prepare the work of another, as one does that releases stuck rows. */
 const commandRounds = 2;
@@ -23,15 +24,16 @@ export class BackgroundTime {
 
   constructor(setting: TrialSetting, background: Background) {
     this.#setting = setting;
-    this.#skips = new TimeSkips(setting, background.roles);
+    this.#skips = new TimeSkips(setting, background);
     this.#pollSites = new Set(background.sites);
     this.#background = background;
     this.#quietMs = settling.quietMs + (background.gapMs ?? 0);
     this.limitMs = settling.limitMs + 3 * (background.workMs ?? 0);
   }
 
-  delivered({ statement, gated }: SeenStatement): void {
-    this.#skips.wake(gated.to);
+  delivered(seen: SeenStatement): void {
+const { statement } = seen;
+    this.#skips.note(seen);
     if (statement.isOfJob || (!this.#pollSites.has(statement.site) && mayBeginJob(statement)))
       this.#workedMs = performance.now();
   }
@@ -45,20 +47,21 @@ export class BackgroundTime {
   }
 
   /** A stop need not wait for polls, because the next one makes them due. */
-  walk(stops: readonly number[], beforeStop?: () => void, isDone = (): boolean => false): Promise<void> {
+  walk(walk: Omit<Walk, 'atStop'>, isDone = (): boolean => false): Promise<void> {
     const atStop = (): Promise<boolean> => untilQuiet(() => this.#workedMs, this.#quietMs, this.limitMs).then(isDone);
-    return this.#skips.walk(stops, atStop, beforeStop);
+    return this.#skips.walk({ ...walk, atStop });
   }
 
   /** @param pausedCommand A command whose first copy is still in use. */
   async catchUp(steps: Steps, fromMs = Date.now(), pausedCommand?: string): Promise<void> {
     const commands = Object.keys(this.#setting.system.cron ?? {});
     await this.settle();
-    await this.walk(stopsOf(steps, fromMs, this.#background));
+    await this.walk({ stops: stopsOf(steps, fromMs) });
     for (let round = 0; commands.length > 0 && round < commandRounds; round++) {
       for (const name of commands) await runCommand(this.#setting, name, name === pausedCommand ? 1 : 0).ended;
-      await this.walk(stopsOf(retrySteps, Date.now(), this.#background));
+      await this.walk({ stops: stopsOf(retrySteps, Date.now()) });
     }
+    await this.#skips.awaitDroppedPolls();
     await this.settle();
   }
 }

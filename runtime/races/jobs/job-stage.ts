@@ -14,7 +14,7 @@ import type { Timeline } from '../timeline.ts';
 import type { BackgroundTime } from './background-time.ts';
 import { JobGate, type JobRun } from './job-gate.ts';
 import { type CommandRun, commandMsMax } from './run-command.ts';
-import { daySteps, leaseSteps, retrySteps, type Steps, stopsOf } from './time-skips.ts';
+import { daySteps, leaseSteps, retrySteps, type Steps, stopsOf } from './regular-stops.ts';
 
 /** A job may start this much sooner or later than in the recording, apart from the phase of its polls. */
 const toleranceMs = 2000;
@@ -74,19 +74,20 @@ export class JobStage {
     const repliedMs = Date.now();
     const idleUntilMs = repliedMs + Math.max(...runs.map(({ job }) => job.idleMs ?? 0));
     if (isDistant) {
-      const stops = stopsOf([...daySteps, ...daySteps], repliedMs + this.#background.watchedMs, this.#background);
+      const stops = stopsOf([...daySteps, ...daySteps], repliedMs + this.#background.watchedMs);
       const earliestMs = early.length === runs.length ? 0 : repliedMs + dueMs - toleranceMs;
       const isWaitedFor = runs.some(({ job }) => job.command === undefined);
       await this.#time.settle();
-      await this.#time.walk(stops.filter((stopMs) => stopMs <= idleUntilMs));
+      await this.#time.walk({ stops: stops.filter((stopMs) => stopMs <= idleUntilMs), latestMs: idleUntilMs });
+      const laterStops = stops.filter((stopMs) => stopMs > idleUntilMs && stopMs >= earliestMs);
       await this.#time.walk(
-        stops.filter((stopMs) => stopMs > idleUntilMs && stopMs >= earliestMs),
-        () => expect(runs),
+        { stops: laterStops, earliestMs, beforeStop: () => expect(runs) },
         () => !isWaitedFor || runs.some(({ first }) => first !== undefined),
       );
     } else if (early.length < runs.length) {
       await sleep(idleUntilMs + roundTripMsMax - Date.now());
-      await this.#time.walk([repliedMs + dueMs], () => expect(runs));
+      const stopMs = repliedMs + dueMs;
+      await this.#time.walk({ stops: [stopMs], earliestMs: stopMs, latestMs: stopMs, beforeStop: () => expect(runs) });
     }
     for (const run of runs) await this.#startCommand(run);
     const hasLongPeriod = runs.some(({ job }) => job.isPeriodic || job.isOnePerNode);
@@ -128,7 +129,7 @@ export class JobStage {
     this.interruption = {
       unrecordedCalls: this.#countCalls() - this.#recordedCalls,
       hasCommitted: this.#hasCommitted,
-      waitedMs: stopsOf(steps, this.#startMs, this.#background).at(-1)! - this.#startMs,
+      waitedMs: stopsOf(steps, this.#startMs).at(-1)! - this.#startMs,
     };
     run.state = 'ended';
     if (fault !== 'pause') {

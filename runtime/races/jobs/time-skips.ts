@@ -5,98 +5,124 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { workOf } from '../../../harness/races/jobs.ts';
 import type { Background } from '../../../harness/races/trial.ts';
+import { defaultRole } from '../../cluster/addresses.ts';
+import type { PendingTimer } from '../../scenarios/scope.ts';
 import type { TrialSetting } from '../setting.ts';
-import { roundTripMsMax } from '../statement-watch.ts';
+import { roundTripMsMax, type SeenStatement } from '../statement-watch.ts';
+import { Freezer } from './freezer.ts';
+import { minuteMs, nextMinuteOf } from './regular-stops.ts';
+import { type Step, slackMs, TimerChoice } from './timer-choice.ts';
 
-/** Series of equally long steps. Their number does not depend on the clock, so periodic work runs equally often in all runs. */
-export type Steps = readonly (readonly [count: number, stepMs: number])[];
-
-const minuteMs = 60_000;
-
-/** At least a day. */
-export const daySteps: Steps = [
-  [4, minuteMs],
-  [6, 5 * minuteMs],
-  [49, 30 * minuteMs],
-];
-
-/** The first retries of a job that has failed. */
-export const retrySteps: Steps = [[10, minuteMs]];
-
-/** The default leases of queues last up to four hours. Celery's lasts one, and only every tenth of its checks is real. */
-export const leaseSteps: Steps = [
-  [8, minuteMs / 4],
-  [4, minuteMs],
-  [12, 5 * minuteMs],
-  [12, minuteMs],
-  [8, 30 * minuteMs],
-];
-
-/** Databases continue this long before the other nodes, so that the responses to blocking commands are on time. */
-const marginMs = roundTripMsMax / 2;
-
-/** Returns wall times. Each is a multiple of its step, because some schedulers drop a run whose second has passed. */
-export function stopsOf(steps: Steps, fromMs: number, { hasStrictScheduler }: Background): readonly number[] {
-  const stops: number[] = [];
-  for (const [givenCount, givenMs] of steps) {
-    const stepMs = hasStrictScheduler ? Math.min(givenMs, 5 * minuteMs) : givenMs;
-    const count = (givenCount * givenMs) / stepMs;
-    const passed = Math.floor((stops.at(-1) ?? fromMs) / stepMs);
-    for (let step = 1; step <= count; step++) stops.push((passed + step) * stepMs);
-  }
-  return stops;
+interface NodeTimer extends PendingTimer {
+  readonly node: string;
+  readonly role: string;
 }
+
+export interface Walk {
+  /** The regular stops. Timers and scheduled minutes add further ones. */
+  readonly stops: readonly number[];
+  /** The times between which stops are added. */
+  readonly earliestMs?: number;
+  readonly latestMs?: number;
+  /** Called while the nodes are still frozen. */
+  beforeStop?(timers: readonly NodeTimer[]): void;
+  /** Resolves at the end of a stop, with true to end the walk. */
+  atStop(): Promise<unknown>;
+}
+
+/** A poll that has not come for this long, in spite of several stops, drops its late runs. */
+const pollSilenceMsMax = 3 * minuteMs;
 
 export class TimeSkips {
   readonly #setting: TrialSetting;
-  readonly #busyRoles: readonly string[];
-  /** The functions that thaw the servers that stay frozen during the stops. */
-  readonly #dormant = new Map<string, () => void>();
+  readonly #background: Background;
+  readonly #choice: TimerChoice;
+  /** The time of each poll's latest statement, by its site. */
+  readonly #polledMs: Map<string, number>;
+  /** The nodes that have done other work at the current stop. */
+  readonly #workers = new Set<string>();
+  #freezer: Freezer | undefined;
 
-  /** @param busyRoles The roles that are known to have background work. */
-  constructor(setting: TrialSetting, busyRoles: readonly string[]) {
+  constructor(setting: TrialSetting, background: Background) {
     this.#setting = setting;
-    this.#busyRoles = busyRoles;
+    this.#background = background;
+    this.#choice = new TimerChoice(background.watchedMs);
+    this.#polledMs = new Map(background.workSites?.map((site) => [site, Date.now()]));
   }
 
-  /** Skips to each stop, until `atStop` resolves with true. `beforeStop` is called while the nodes are still frozen. */
-  async walk(stops: readonly number[], atStop: () => Promise<unknown>, beforeStop?: () => void): Promise<void> {
-    if (stops.length === 0) return;
-    const { nodes, scope } = this.#setting;
-    // Such a server would replace its workers at every stop.
-    for (const { node, role = '', url } of nodes)
-      if (url === undefined && !this.#busyRoles.includes(role) && scope.hasWatchdog!(node))
-        this.#dormant.set(node, scope.freeze!([node]));
-    for (const stopMs of stops) {
-      await this.#skipTo(stopMs, beforeStop);
-      if (stopMs === stops.at(-1)) this.#wakeAll();
-      if ((await atStop()) === true) break;
+  /** Must be called for each statement. */
+  note({ statement, gated }: SeenStatement): void {
+    const { site, from } = statement;
+    if (this.#freezer?.watchdogs.some(({ node }) => node === gated.to)) this.#freezer.thaw(gated.to);
+    if (this.#polledMs.has(site)) this.#polledMs.set(site, Date.now());
+    else if (workOf(statement) !== undefined) this.#workers.add(from);
+  }
+
+  async walk(walk: Walk): Promise<void> {
+    if (walk.stops.length === 0) return;
+    this.#freezer = new Freezer(this.#setting);
+    await this.#takeSteps(walk);
+    this.#freezer.thawAll();
+  }
+
+  /** Lets time pass without skipping if a poll has dropped its runs at the stops. One run may prepare the work of another. */
+  async awaitDroppedPolls(): Promise<void> {
+    const hasDropped = [...this.#polledMs.values()].some((polledMs) => polledMs < Date.now() - pollSilenceMsMax);
+    if (hasDropped) await sleep(2 * this.#background.watchedMs);
+  }
+
+  async #takeSteps(walk: Walk): Promise<void> {
+    let startMs = Date.now();
+    for (const [index, endMs] of walk.stops.entries()) {
+      const stepsLeft = walk.stops.length - 1 - index;
+      if (await this.#stopWithin({ startMs, endMs, stepsLeft }, walk, stepsLeft === 0 ? 'all' : 'busy')) return;
+      startMs = endMs;
     }
-    this.#wakeAll();
+    const endMs = Math.min(startMs + slackMs, walk.latestMs ?? Infinity);
+    await this.#stopWithin({ startMs, endMs, stepsLeft: 0 }, walk, 'none');
   }
 
-  /** Must be called for each receiver of a statement. */
-  wake(node: string): void {
-    this.#dormant.get(node)?.();
-    this.#dormant.delete(node);
+  /**
+   * Makes the stops of one step, and resolves with whether the walk has ended.
+   *
+   * @param atEnd The nodes that run at the end of the step.
+   */
+  async #stopWithin(step: Step, walk: Walk, atEnd: 'all' | 'busy' | 'none'): Promise<boolean> {
+    for (;;) {
+      const fromMs = Math.max(Date.now(), walk.earliestMs ?? 0);
+      const timers = this.#timers();
+      const chosen = this.#choice.choose(timers, step).filter(({ dueMs }) => dueMs >= fromMs);
+      const scheduledMs = nextMinuteOf(this.#background.scheduledMinutes ?? [], fromMs);
+      const stopMs = Math.min(step.endMs, scheduledMs, ...chosen.map(({ dueMs }) => dueMs));
+      const isEnd = stopMs > step.endMs - roundTripMsMax;
+      if (isEnd && atEnd === 'none') return false;
+      const due = chosen.filter(({ dueMs }) => dueMs <= stopMs + roundTripMsMax);
+
+      await this.#freezer!.skipTo(isEnd ? step.endMs : stopMs);
+      walk.beforeStop?.(timers);
+      if (isEnd && atEnd === 'all') this.#freezer!.thawAll();
+      else this.#thawBusyNodes(chosen.filter(({ dueMs }) => dueMs <= stopMs + slackMs));
+      this.#workers.clear();
+      if ((await walk.atStop()) === true) return true;
+      for (const timer of due) this.#choice.noteStop(timer, this.#workers.has(timer.node));
+      if (isEnd) return false;
+    }
   }
 
-  #wakeAll(): void {
-    for (const node of this.#dormant.keys()) this.wake(node);
+  /** A server with a watchdog may replace its workers whenever it wakes, so it stays frozen unless it has work or a timer. */
+  #thawBusyNodes(due: readonly NodeTimer[]): void {
+    const freezer = this.#freezer!;
+    for (const each of freezer.nodes) {
+      const isBusy = this.#background.roles.includes(each.role ?? '') || due.some(({ node }) => node === each.node);
+      if (isBusy || !freezer.watchdogs.includes(each)) freezer.thaw(each.node);
+    }
   }
 
-  async #skipTo(stopMs: number, beforeStop?: () => void): Promise<void> {
-    const { nodes, scope } = this.#setting;
-    const freeze = (areDatabases: boolean): (() => void) =>
-      scope.freeze!(nodes.flatMap(({ node, url, standIn }) => (!standIn && Boolean(url) === areDatabases ? node : [])));
-    const thawOthers = freeze(false);
-    await sleep(roundTripMsMax);
-    const thawDatabases = freeze(true);
-    await sleep(Math.max(0, stopMs - Date.now()));
-    thawDatabases();
-    await sleep(marginMs);
-    beforeStop?.();
-    thawOthers();
+  #timers(): readonly NodeTimer[] {
+    return this.#freezer!.nodes.flatMap(({ node, role = defaultRole }) =>
+      this.#setting.scope.programsOf!(node).timers().map((timer) => ({ ...timer, node, role })),
+    );
   }
 }

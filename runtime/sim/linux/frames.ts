@@ -49,6 +49,10 @@ export const commands = [
   'signal',
   /** A program, and whether it is paused. */
   'pause',
+  /** A program, and the time. */
+  'delayParents',
+  /** A program. The reply has a line for each timed wait and each signal timer, with an id, its due time, and its length. */
+  'listTimers',
   // These four take a stream. `close` adds an error number, and `throttle` a flag.
   'send',
   'shutDown',

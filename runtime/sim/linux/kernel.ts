@@ -12,7 +12,7 @@ import { stepLimitS } from '../../../harness/run/step-limit.ts';
 import type { Leak } from '../../../harness/systems/native-leaks.ts';
 import { initialUptimeNs, uptimeNsOf } from '../machine/facts.ts';
 import { pathObserverOf } from '../machine/files/used-paths.ts';
-import { Incarnation, type Machine } from '../machine/incarnation.ts';
+import { Incarnation, type Machine, type ProgramTimer } from '../machine/incarnation.ts';
 import { runAs } from '../machine/running.ts';
 import { unmodelledFeaturesOf } from '../machine/unmodelled.ts';
 import { wallOffsetUs } from '../machine/wall-clock.ts';
@@ -35,6 +35,8 @@ const logWriteNs = 2000;
 /** The simulator's end of a pipe or a socket. */
 export interface Stream {
   readonly owner: Incarnation;
+  /** Present for a timer descriptor that is armed. */
+  readonly timer?: ProgramTimer | undefined;
   /** @param served The socket of the request that the writer was serving, if that is known. */
   written?(bytes: Buffer, served: Stream | undefined): void;
   ended?(ending: Ending): void;

@@ -4,7 +4,7 @@ import { constants } from 'node:os';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { FileError } from '../../disk/disk.ts';
 import { refuse } from '../machine/escapes.ts';
-import { Incarnation } from '../machine/incarnation.ts';
+import { Incarnation, type ProgramTimer } from '../machine/incarnation.ts';
 import { linksOf } from '../machine/network/links.ts';
 import { recorderOf } from '../machine/network/traffic.ts';
 import { runAs } from '../machine/running.ts';
@@ -75,6 +75,8 @@ export class NativeProgram extends Incarnation implements Supervised {
     this.processes = {
       afterStep: kernel.afterStep,
       titleOf: (pid) => readFileSync(`${kernel.root.path}/proc/${pid}/cmdline`, 'latin1'),
+      timers: () => this.#timers(),
+      delayParents: () => kernel.send('delayParents', [this.#id, kernel.monotonicNs]),
       titles() {
         const pids = readdirSync(`${kernel.root.path}/proc`).map(Number).filter(Number.isInteger);
         return pids.flatMap((pid) => orUndefined(() => this.titleOf(pid)) ?? []);
@@ -174,6 +176,16 @@ export class NativeProgram extends Incarnation implements Supervised {
   /** Keeps the thread of the current call from going on before the simulator's next event, which may be a fault. */
   stallAfterCall(): void {
     this.#stallsAfterCall = true;
+  }
+
+  #timers(): readonly ProgramTimer[] {
+    const lines = this.kernel.request('listTimers', [this.#id]).payload.toString().split('\n').slice(0, -1);
+    const waits = lines.map((line) => {
+      const [id = '', dueNs, lengthNs] = line.split(' ');
+      return { id, leftNs: Number(dueNs) - this.kernel.monotonicNs, lengthNs: Number(lengthNs) };
+    });
+    const streams = [...this.kernel.streams.values()].filter(({ owner }) => owner === this);
+    return [...waits, ...streams.flatMap(({ timer }) => timer ?? [])];
   }
 
   #stalledIfAsked(outcome: Outcome): Outcome {

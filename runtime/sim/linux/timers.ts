@@ -1,5 +1,6 @@
 /** The timer descriptors of native programs (timerfd_create(2)). The supervisor has the timers that send signals. */
 import { initialUptimeNs } from '../machine/facts.ts';
+import type { ProgramTimer } from '../machine/incarnation.ts';
 import { wallOffsetUs } from '../machine/wall-clock.ts';
 import type { Stream } from './kernel.ts';
 import type { CallHandlers, NativeProgram } from './program.ts';
@@ -26,6 +27,7 @@ class TimerDescriptor implements Stream {
   /** The first expiry that has not been read, on the monotonic clock. Undefined if the timer is disarmed. */
   #dueNs: number | undefined;
   #intervalNs = 0;
+  #setAtNs = 0;
   /** The wall clock's offset for which `dueNs` is right, if the timer is set to a wall time. */
   #wallOffsetUs: number | undefined;
   #cancelsOnJump = false;
@@ -47,6 +49,12 @@ class TimerDescriptor implements Stream {
     return [this.#intervalNs, Math.max(0, nextNs - this.owner.kernel.monotonicNs)].flatMap(timespecOf);
   }
 
+  get timer(): ProgramTimer | undefined {
+    if (this.#dueNs === undefined) return undefined;
+    const leftNs = this.#dueNs - this.owner.kernel.monotonicNs;
+    return { id: `timerfd ${this.id}`, leftNs, lengthNs: this.#intervalNs || this.#dueNs - this.#setAtNs };
+  }
+
   get #expirations(): number {
     if (this.#dueNs === undefined) return 0;
     const lateNs = this.owner.kernel.monotonicNs - this.#dueNs;
@@ -64,6 +72,7 @@ class TimerDescriptor implements Stream {
     const isAbsolute = (call.int(1) & flags.absolute) !== 0;
     this.#wallOffsetUs = isAbsolute && this.#isWallClock ? wallOffsetUs(this.owner) : undefined;
     this.#cancelsOnJump = (call.int(1) & flags.cancelOnSet) !== 0;
+    this.#setAtNs = this.owner.kernel.monotonicNs;
     this.#intervalNs = intervalS * 1e9 + intervalNs;
     this.#dueNs = seconds + ns === 0 ? undefined : this.#monotonicNsOf(seconds, isAbsolute) + ns;
     this.#restart(call);

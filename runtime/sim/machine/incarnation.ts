@@ -27,12 +27,25 @@ export class Machine {
   /** Set in a container. Returns the real path of the file of which one of its own is a copy. */
   projectFileOf: ((path: string) => string | undefined) | undefined;
   starts = 0;
+  /** The number of TCP segments that it has sent to other machines. */
+  sentSegments = 0;
 
   constructor(world: World, id: string, address: string) {
     this.world = world;
     this.id = this.hostName = id;
     this.address = address;
   }
+}
+
+/** A pending timer, or a wait with a timeout. */
+export interface ProgramTimer {
+  /** The same for the successive timers of one thread or one function. */
+  readonly id: string;
+  /** Negative if it is overdue. */
+  readonly leftNs: number;
+  readonly lengthNs: number;
+  /** Set if it does not keep a Node.js program alive. */
+  readonly isUnreferenced?: boolean;
 }
 
 /** A view from outside of the Linux processes on a machine. */
@@ -43,6 +56,9 @@ export interface ProcessTable {
   titleOf(pid: number): string;
   /** Returns the command lines of all processes. */
   titles(): readonly string[];
+  timers(): readonly ProgramTimer[];
+  /** Lets the overdue waits of child processes end before those of their parents. */
+  delayParents(): void;
 }
 
 /** One process, from its start to its exit. Its code runs only in its own events. */

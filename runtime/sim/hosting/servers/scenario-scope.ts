@@ -9,12 +9,10 @@ import { disksByNode } from '../../machine/files/simulated-disk.ts';
 import { trafficOf } from '../../machine/network/traffic.ts';
 import { unknownHostHints } from '../../machine/network/unknown-hosts.ts';
 import { runAs } from '../../machine/running.ts';
-import { loadedFiles } from '../../machine/stack-traces.ts';
 import type { World } from '../../machine/world.ts';
 import type { Boot } from './boot.ts';
 import { frozenNodesOf } from './frozen-nodes.ts';
-
-const serverWithWatchdog = /unicorn|puma: cluster|pitchfork/;
+import { programsOf } from './node-programs.ts';
 
 export function simulatedScope(world: World, system: TestedSystem, boot: Boot): ScenarioScope {
   // An async context slows down every promise of every program, so it is used only if the harness sends requests too.
@@ -30,13 +28,7 @@ export function simulatedScope(world: World, system: TestedSystem, boot: Boot): 
     checkpoint: () => boot.passCheckpoint(),
     fileVersionsOf: (node) => world.stateOf(disksByNode).get(node)?.fileVersions(),
     freeze: (nodes) => world.stateOf(frozenNodesOf).freeze(nodes),
-    hasWatchdog: (node) =>
-      [...world.incarnations]
-        .filter(({ machine }) => machine.id === node)
-        .flatMap(({ processes }) => runAs(undefined, () => processes?.titles()) ?? [])
-        .some((title) => serverWithWatchdog.test(title)),
-    hasLoaded: (path) =>
-      [...world.incarnations].some((each) => [...each.stateOf(loadedFiles)].some((file) => path.test(file))),
+    programsOf: (node) => programsOf(world, node),
     beginTrace() {
       const { recorder } = world.stateOf(trafficOf);
       recorder?.begin(world.now);

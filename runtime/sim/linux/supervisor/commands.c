@@ -54,6 +54,23 @@ static void reply_with_text(const char *text) {
   reply(0, text, strlen(text));
 }
 
+static void reply_with_timers(int program) {
+  char *text;
+  size_t length;
+  FILE *list = open_memstream(&text, &length);
+  if (list == NULL) fail("list the timers");
+  for (const struct thread *thread = threads; thread != NULL; thread = thread->next) {
+    bool has_timeout = (thread->wait == AWAITS_EVENT || thread->wait == AWAITS_FUTEX) && thread->wakes_at != NEVER;
+    if (thread->program == program && has_timeout && !thread->is_go_monitor) {
+      fprintf(list, "%d %ld %ld\n", thread->id, thread->deadline, thread->timeout);
+    }
+  }
+  print_signal_timers(list, program);
+  fclose(list);
+  reply(0, text, length);
+  free(text);
+}
+
 static void mount_all(const char *paths, size_t length) {
   for (const char *source = paths; source < paths + length;) {
     const char *target = source + strlen(source) + 1;
@@ -146,6 +163,12 @@ _Noreturn void serve_commands(void) {
         break;
       case PAUSE:
         pause_program(first, second);
+        break;
+      case DELAY_PARENTS:
+        delay_parents(first, second);
+        break;
+      case LIST_TIMERS:
+        reply_with_timers(first);
         break;
       case RUN:
         set_clocks(first, third * MICROSECOND);

@@ -127,6 +127,18 @@ void pause_program(int program, bool is_paused) {
   }
 }
 
+/* Prolongs the waits of the threads that have forked, those of the oldest most, so that their children run first. */
+void delay_parents(int program, int64_t now) {
+  for (struct thread *parent = threads; parent != NULL; parent = parent->next) {
+    if (parent->program != program || !parent->has_forked || parent->wait == NOT_WAITING) continue;
+    int64_t earliest = now;
+    for (const struct thread *other = threads; other != NULL; other = other->next) {
+      if (other->has_forked && other->id >= parent->id) earliest += 30 * MILLISECOND;
+    }
+    if (parent->wakes_at < earliest) parent->wakes_at = earliest;
+  }
+}
+
 /* Gives a new process the same settings in every run. */
 void reset_process(void) {
   sigset_t none;

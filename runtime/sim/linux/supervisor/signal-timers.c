@@ -18,6 +18,8 @@ struct timer {
   /* NEVER if the timer is disarmed. */
   int64_t due;
   int64_t interval;
+  /* The time from its setting until its first expiry. */
+  int64_t delay;
   int64_t silent_until;
   int64_t overruns;
 };
@@ -104,6 +106,16 @@ int64_t expire_timers(void) {
   }
 }
 
+/* Adds the armed timers to the reply to LIST_TIMERS. */
+void print_signal_timers(FILE *list, int program) {
+  for (size_t i = 0; i < timer_count; i++) {
+    const struct timer *timer = &timers[i];
+    if (timer->leader->program != program || expiry_of(timer) == NEVER) continue;
+    int64_t length = timer->interval == 0 ? timer->delay : timer->interval;
+    fprintf(list, "%d/%d %ld %ld\n", timer->leader->id, timer->id, expiry_of(timer), length);
+  }
+}
+
 /* A time of 0 disarms the timer. */
 static void arm(struct timer *timer, int64_t time, int64_t interval, bool is_absolute) {
   timer->due_clock = is_absolute || is_cpu_clock(timer->clock) ? timer->clock : CLOCK_MONOTONIC;
@@ -111,6 +123,7 @@ static void arm(struct timer *timer, int64_t time, int64_t interval, bool is_abs
   timer->overruns = 0;
   if (time == 0 || time == NEVER) timer->due = NEVER;
   else timer->due = is_absolute ? time : read_clock(timer->leader, timer->due_clock) + time;
+  timer->delay = time_left(timer);
 }
 
 /* Returns 0 only for a disarmed timer. */

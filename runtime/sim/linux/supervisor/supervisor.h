@@ -119,7 +119,7 @@ struct thread {
   struct call call;
   /* Whether the call has already waited once. Its deadline and progress then still apply. */
   bool is_retry;
-  int64_t deadline;
+  int64_t deadline, timeout;
   bool has_wall_deadline;
   size_t bytes_transferred;
   /* The open of a named pipe that waits for the other end. The inode is 0 at all other times. */
@@ -145,7 +145,7 @@ struct thread {
 enum command {
   BEGIN, CONFIGURE, YIELD_AT, REPORT_PATHS, MOUNT, MOUNT_PROJECT, MAKE_READ_ONLY, DEFER_COPIES,
   BECOME_CONTAINER, ENTER_IMAGE, SET_USER, SET_OWNERS, DESCRIBE_FILE, SHARE_PATHS,
-  FOLLOW, INHERIT_TIMES, START, KILL, SIGNAL, PAUSE, SEND, SHUT_DOWN, CLOSE,
+  FOLLOW, INHERIT_TIMES, START, KILL, SIGNAL, PAUSE, DELAY_PARENTS, LIST_TIMERS, SEND, SHUT_DOWN, CLOSE,
   THROTTLE, BYPASS, SET_STREAM_STATE, RUN, SAVE, RESTORE, END,
   READ_MEMORY, WRITE_MEMORY, SET_ARGUMENT, EXECUTE, OPEN_STREAM, CONSUME, ATTACH_STREAM, REPLACE_STREAM,
   TAKE_STREAM_ERROR, IS_STREAM_OPEN, STREAM_INODE, DESCRIBE_THREAD, DESCRIBE_CREDENTIALS, CHANGE_THREAD_SETTING,
@@ -440,6 +440,7 @@ void signal_program(int program, int signal_number);
 void pause_program(int program, bool is_paused);
 struct thread *find_thread(pid_t id);
 bool has_siblings(const struct thread *thread);
+void delay_parents(int program, int64_t now);
 void wake_waiting_parents(void);
 void remove_thread(struct thread *thread, int status);
 void adopt_child(struct thread *parent, int event);
@@ -486,6 +487,7 @@ handler handle_sendfile;
 
 /* signal-timers.c */
 int64_t expire_timers(void);
+void print_signal_timers(FILE *list, int program);
 void delete_timers(const struct thread *leader, bool keeps_interval_timers);
 handler handle_alarm, handle_setitimer, handle_getitimer;
 handler handle_timer_create, handle_timer_settime, handle_timer_gettime, handle_timer_getoverrun, handle_timer_delete;

@@ -74,7 +74,10 @@ long write_duration(struct thread *thread, uint64_t address, int64_t duration, l
 
 /* Sets the deadline of the call when it is first handled, and returns whether that has passed. */
 bool has_timed_out(struct thread *thread, int64_t timeout) {
-  if (!thread->is_retry) thread->deadline = timeout == NEVER ? NEVER : shared->now + timeout;
+  if (!thread->is_retry) {
+    thread->timeout = timeout;
+    thread->deadline = timeout == NEVER ? NEVER : shared->now + timeout;
+  }
   return thread->deadline <= shared->now;
 }
 

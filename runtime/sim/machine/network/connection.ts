@@ -355,6 +355,7 @@ export class ConnectionEnd {
   };
 
   #send(content: Segment['content'], sizeBytes = 0, logRow = -1): void {
+    if (this.#to !== this.owner.machine) this.owner.machine.sentSegments++;
     const arrivesAt = this.#outbound.arrivalOf(this.owner.now);
     this.#unreadBytes += sizeBytes;
     if (this.#isSilent) return;

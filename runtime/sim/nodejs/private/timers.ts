@@ -6,7 +6,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import timers from 'node:timers';
 import { nsPerMs } from '../../../../history/time-units.ts';
-import type { Incarnation, Machine } from '../../machine/incarnation.ts';
+import type { Incarnation, Machine, ProgramTimer } from '../../machine/incarnation.ts';
 import { patch, type Untyped } from '../../machine/running.ts';
 
 const adopted = Symbol('adopted');
@@ -53,6 +53,16 @@ class Timer {
   /** Undefined for an interval. */
   get timeoutMs(): number | undefined {
     return this.#timeout._repeat ? undefined : this.#timeout._idleTimeout;
+  }
+
+  describe(): ProgramTimer {
+    const { machine, now } = this.#owner;
+    return {
+      id: String(this.#timeout._onTimeout),
+      leftNs: this.dueNs - machine.clock.monotonicNs(now),
+      lengthNs: this.#timeout._idleTimeout * nsPerMs,
+      isUnreferenced: !this.hasRef,
+    };
   }
 
   /** A refresh only moves the due time, because sockets refresh their timeouts on every read and write. */
@@ -125,6 +135,9 @@ export function pendingTimeoutsOf(owner: Incarnation): { readonly lengthMs: numb
     isCleared || timeoutMs === undefined ? [] : { lengthMs: timeoutMs, leftNs: dueNs - nowNs },
   );
 }
+
+export const nodejsTimersOf = (owner: Incarnation): readonly ProgramTimer[] =>
+  [...owner.stateOf(timersOf).pending].flatMap((timer) => (timer.isCleared ? [] : timer.describe()));
 
 /** Changes the rate of a machine's clock, and moves its pending timers so that they keep their order. */
 export function changeClockRate(machine: Machine, change: () => void): void {
