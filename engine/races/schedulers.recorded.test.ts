@@ -26,7 +26,10 @@ function search(isFixed, options) {
     clientPorts: [3000],
     clientPortsOf: (id) => (id.startsWith('worker') ? [] : [3000]),
     plan: ({ role, urls }) => ({
-      command: [...(role === 'worker' ? ['sh', '-c', '"$0" "$1"; exit', process.execPath] : ['node']), fixture('server.mjs')],
+      command: [
+        ...(role === 'worker' ? ['sh', '-c', '"$0" "$1"; exit', process.execPath] : ['node']),
+        fixture('server.mjs'),
+      ],
       environment: { DATABASE_URL: urls.db, ROLE: role, FIXED: String(isFixed) },
     }),
   });

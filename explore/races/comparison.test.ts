@@ -333,7 +333,9 @@ describe('a later failure', () => {
 });
 
 test('sequences are not moved if a request then leaves the same rows with other statements', async () => {
-  const deposit = post('/deposits', (context) => context.experiment?.sequenceMove === 'far' ? add('accounts', 10) : racyDeposit.handle(context));
+  const deposit = post('/deposits', (context) =>
+    context.experiment?.sequenceMove === 'far' ? add('accounts', 10) : racyDeposit.handle(context),
+  );
   const observation = () => ({ context: { ...runContext, issued: [[730_010_000, 730_010_100]] } });
   expect(outcomeOf(await search({ requests: [deposit], observation }))).toBe(lostUpdate);
 });

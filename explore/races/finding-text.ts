@@ -149,7 +149,10 @@ export function describeFinding(label: Label, suspect: Suspect): Description {
             text: replies === serialReplies || !isComplete ? replies : `${replies}; ${contrast}, ${serialReplies}`,
           },
         ]),
-    ...[...new Set(jobs.flatMap((job) => (job.precedesTrigger ? [] : job.trigger)))].map((text) => ({ subject: 'runs after', text })),
+    ...[...new Set(jobs.flatMap((job) => (job.precedesTrigger ? [] : job.trigger)))].map((text) => ({
+      subject: 'runs after',
+      text,
+    })),
     ...suspect.notes,
     ...(label.tests ?? []).filter(Boolean).map((test) => ({ subject: 'test', text: withBreaks(test) })),
   ];

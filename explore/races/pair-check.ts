@@ -28,7 +28,12 @@ const noTimeForCause = 'The time limit left no experiment for its cause. Replay 
 
 const keyOf = ({ kind, places }: Suspect): string => `${kind} ${places}`;
 
-const labelOfJob = ({ name, kind, trigger, precedesTrigger }: JobFacts): RaceJob => ({ name, kind, trigger: trigger.name, ...(precedesTrigger && { precedesTrigger }) });
+const labelOfJob = ({ name, kind, trigger, precedesTrigger }: JobFacts): RaceJob => ({
+  name,
+  kind,
+  trigger: trigger.name,
+  ...(precedesTrigger && { precedesTrigger }),
+});
 
 export class PairCheck {
   readonly pair: Pair;

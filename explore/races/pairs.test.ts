@@ -19,7 +19,8 @@ const testWith = (...requests) => ({
     rewrites: [],
     ...fields,
   })),
-  jobs: [], idleTicks: [],
+  jobs: [],
+  idleTicks: [],
   background: { sites: ['poll'] },
   trials: { test: { spec: {} }, source: { kind: 'command' } },
 });

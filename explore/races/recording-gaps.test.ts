@@ -166,7 +166,9 @@ describe('data that ftest cannot see', () => {
   }
 
   test("the application's changed files are named, and its logs and caches without a warning", async () => {
-    const results = await searchWithUncompared({ written: ['/app/shop.sqlite', '/app/server.log', '/app/cache/a', '/app/cache/b'] });
+    const results = await searchWithUncompared({
+      written: ['/app/shop.sqlite', '/app/server.log', '/app/cache/a', '/app/cache/b'],
+    });
     expectGap('files', results, '/app/shop.sqlite on app');
     expectGap('incidental-files', results, '/app/server.log on app', '/app/cache/ on app');
     expect(results.warnings).toHaveLength(1);

@@ -16,7 +16,13 @@ import type { Course } from './equivalent-orders.ts';
 import { rulesFor } from './jobs/bookkeeping.ts';
 import { mayUseNewId, namesNewRow } from './new-ids.ts';
 import type { Pair } from './pairs.ts';
-import { deviationOf, hasSameReplyKinds, sendsSameStatements, showsRecordedCourse, takeSameCourse } from './recorded-behaviour.ts';
+import {
+  deviationOf,
+  hasSameReplyKinds,
+  sendsSameStatements,
+  showsRecordedCourse,
+  takeSameCourse,
+} from './recorded-behaviour.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import { needsColdRuns, tablesOf } from './test-requests.ts';
 import { type Boot, type Run, Untestable } from './trials.ts';
@@ -255,7 +261,9 @@ export class SerialRuns {
     const moved = await this.inOrder(this.#usualOrder);
     const isTolerated =
       moved.context.issued.length === 0 ||
-      (first === second && showsRecordedCourse(first, moved) && sendsSameStatements(first.statements, moved, this.#test.background)) ||
+      (first === second &&
+        showsRecordedCourse(first, moved) &&
+        sendsSameStatements(first.statements, moved, this.#test.background)) ||
       (await this.#equalsRunWithUsualIds(moved));
     if (first === second) toleratesMove.set(first.signature, isTolerated);
     return isTolerated;

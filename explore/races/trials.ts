@@ -137,7 +137,10 @@ export class Trials {
 
   /** Runs the script `survey`. Throws an Untestable, as `watch` does. */
   async survey(outline: Outline): Promise<NonNullable<TrialReport['surveyed']>> {
-    const { surveyed, failure } = await this.#runExperiment(plainExperiment(outline), 'main').then(reportOf, asUntestable);
+    const { surveyed, failure } = await this.#runExperiment(plainExperiment(outline), 'main').then(
+      reportOf,
+      asUntestable,
+    );
     if (surveyed === undefined) throw new Untestable('test-varies', failure?.split('\n')[0]);
     return surveyed;
   }

@@ -3,6 +3,7 @@
  * An experiment sends the trigger, and keeps the job's first statement back. It can then start the job as it sends a request.
  */
 
+import type { Installation } from './queues.ts';
 import type { HoldPoint } from './results.ts';
 import type { Statement } from './trial.ts';
 
@@ -91,6 +92,7 @@ export interface Activity {
   readonly tasks: readonly EnqueuedTask[];
   /** The queue libraries that any node has used. */
   readonly libraries: readonly string[];
+  readonly queues: readonly Installation[];
   /** The roles that have sent any statement. */
   readonly roles: readonly string[];
   readonly skippedTimers?: SkippedTimers;

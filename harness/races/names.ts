@@ -7,6 +7,7 @@ import { actionsOf } from './actions.ts';
 import { forms } from './forms.ts';
 import { graphqlOperationOf } from './graphql.ts';
 import type { HttpRequest } from './http-messages.ts';
+import { redisQueues } from './queues/redis-queues.ts';
 import type { RacePair } from './results.ts';
 
 const nameLengthMax = 120;
@@ -20,12 +21,12 @@ function isId(part: string): boolean {
   return part.length >= 12 && part.replace(/[^A-Z]/g, '').length > part.length / 4 && !/^[A-Z]+_[A-Z_]+$/.test(part);
 }
 
-/** Sidekiq 7 and 8 name these after the minute. Their pattern would otherwise be `*:*`. */
-const sidekiqMetrics = /^j\|\d{6,8}\b|^(?:h\|)?[A-Z][\w:]*-\d\d?-\d\d?:\d\d?$/;
+const timedKeys = redisQueues.flatMap((queue) => queue.timedKeys ?? []);
 
 /** Returns a pattern such as `session:*`. */
 export function keyPatternOf(key: string): string {
-  if (sidekiqMetrics.test(key)) return 'j|*';
+  const timed = timedKeys.find(({ keys }) => keys.test(key));
+  if (timed !== undefined) return timed.pattern;
   const parts = key.replace(new RegExp(uuidPattern, 'gi'), '*').split(/([:/.])/);
   return truncate(parts.map((part) => (isId(part) ? '*' : part)).join(''), nameLengthMax);
 }

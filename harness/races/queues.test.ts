@@ -3,36 +3,86 @@ import { matcherOf } from '../../checkers/serial/generated-values.ts';
 import { loadSqlParser } from '../sql/sql-parser.ts';
 import { redisFootprintOf } from '../statements/redis-footprint.ts';
 import { SqlFootprints } from '../statements/sql-footprint.ts';
-import { losesJobOnKill, type QueueUse, queuePlacesOf, queueUseOf } from './queues.ts';
+import { keyPatternOf } from './names.ts';
+import { losesJobOnKill, QueueRecognizer, queuePlacesOf } from './queues.ts';
 
 beforeAll(loadSqlParser);
 
-function ofRedis(line: string): QueueUse | undefined {
-  const [command = '', ...parameters] = line.split(' ');
-  const request = { protocol: 'redis', command, parameters } as const;
-  return queueUseOf(request, redisFootprintOf(request, 'cache'));
+const withTables = (tables = {}) =>
+  new QueueRecognizer(() => [new Map(Object.entries(tables).map(([name, columns]) => [name, columns.split(' ')]))]);
+
+function ofRedis(line, queues = withTables()) {
+  const [command, ...parameters] = line.split(' ');
+  const request = { protocol: 'redis', command, parameters };
+  return queues.useOf(request, redisFootprintOf(request, 'cache'));
 }
 
-const ofSql = (sql: string, parameters: readonly string[] = []): QueueUse | undefined =>
-  queueUseOf({ protocol: 'postgres', sql, parameters }, new SqlFootprints('postgres').of(sql));
+const ofSql = (sql, parameters = [], queues = withTables()) =>
+  queues.useOf({ protocol: 'postgres', sql, parameters }, new SqlFootprints('postgres').of(sql));
 
+const isIgnored = (place, queues) => matcherOf(queuePlacesOf(queues.installations, ['worker1']))(place);
+
+const uuid = '01234567-89ab-cdef-0123-456789abcdef';
+const bullScript = (prefix, meta = 'meta') =>
+  `EVALSHA 0 4 ${[meta, 'id', 'delayed', 'wait'].map((key) => `${prefix}:credit:${key}`).join(' ')}`;
 const jid = `"jid":"${'a1'.repeat(12)}"`;
 
+const kombuMessage = '{"body":"","headers":{"task":"credit"},"routing_key":"mail","delivery_tag":"1"}';
+
 test.each([
-  ['LPUSH mail {"body":"","headers":{"task":"credit"},"properties":{"delivery_tag":"1"}}', 'Celery', 'credit'],
-  ['ZREM unacked_index 1', 'Celery', undefined],
-  ['HSET rq:job:1 description shop.credit(1)', 'RQ', 'shop.credit'],
-  ['EVALSHA 0 1 dramatiq enqueue {"actor_name":"credit"}', 'Dramatiq', 'credit'],
-  ['EVALSHA 0 3 bull:credit:meta bull:credit:id bull:credit:delayed', 'BullMQ', 'credit'],
-  ['BZPOPMIN bull:credit:marker 5', 'BullMQ', undefined],
-  [`lpush queue:default {"class":"Wrapper","wrapped":"Credit",${jid}}`, 'Sidekiq', 'Credit'],
+  ['Celery', `LPUSH mail ${kombuMessage}`, 'ZREM unacked_index 1', 'celery'],
+  ['Celery', `LPUSH shop:mail ${kombuMessage}`, 'HDEL shop:unacked 1', 'shop:cart'],
+  ['RQ', 'HSET rq:job:1 origin default description credit(1)', 'ZADD rq:cron_schedulers 1 a', 'cart'],
+  [
+    'Dramatiq',
+    `EVALSHA 0 1 shop enqueue 1767225600000 mail ${uuid} {"actor_name":"credit"}`,
+    'LLEN shop:mail',
+    'shop:cart',
+  ],
+  ['BullMQ', bullScript('bull', 'meta-paused'), 'HGETALL bull:credit:1', 'bull:ferdinand:weight'],
+  ['BullMQ', bullScript('{shop}:jobs'), 'HGETALL {shop}:jobs:credit:1', '{shop}:jobs:total'],
+  ['Sidekiq', `lpush queue:mail {"class":"Wrapper","wrapped":"credit",${jid}}`, 'hincrby j|250214|8:43 p 1', 'queue:x'],
+  ['Sidekiq', `lpush shop:queue:mail {"class":"credit",${jid}}`, 'llen shop:queue:mail', 'schedule'],
+])('%s owns its keys only after %s', (library, enqueue, later, otherKey) => {
+  const queues = withTables();
+  const place = `cache ${keyPatternOf(later.split(' ')[1])}`;
+  expect([ofRedis(later, queues), isIgnored(place, queues)]).toEqual([undefined, false]);
+  expect(ofRedis(enqueue, queues)).toEqual({ library, task: 'credit' });
+  expect([ofRedis(later, queues), isIgnored(place, queues)]).toEqual([{ library }, true]);
+  expect([ofRedis(`INCR ${otherKey}`, queues), isIgnored(`cache ${otherKey}`, queues)]).toEqual([undefined, false]);
+  expect(ofRedis(later, new QueueRecognizer(() => [], queues.installations))).toEqual({ library });
+});
+
+test.each([
+  ['delayed_job', 'delayed_jobs', 'handler run_at locked_by failed_at', 'delayed_jobs'],
+  ['Vendure', 'job_record', 'queueName settledAt isSettled', 'job_record'],
+  ['Solid Queue', 'shop_solid_queue_jobs', 'class_name finished_at', 'shop_solid_queue_ready_executions'],
+  ['pg-boss', 'shop.job', 'singleton_key singleton_on keep_until', 'shop.archive'],
+  ['Oban', 'shop.oban_jobs', 'worker max_attempts attempted_at', 'shop.oban_peers'],
+])('%s is identified by the columns of %s', (library, table, columns, used) => {
+  const [real, namesake] = [columns, 'id handler'].map((each) => withTables({ [used]: 'id', [table]: each }));
+  expect([ofSql(`DELETE FROM ${used}`, [], real), isIgnored(used, real)]).toEqual([{ library }, true]);
+  expect([ofSql(`DELETE FROM ${used}`, [], namesake), isIgnored(used, namesake)]).toEqual([undefined, false]);
+  expect(isIgnored('shop.orders', real)).toBe(false);
+});
+
+const binaryArray = { hex: `${'00'.repeat(23)}06${Buffer.from('credit').toString('hex')}` };
+
+test.each([
+  ['INSERT INTO river_job(args, kind) SELECT unnest($1::jsonb[]), unnest($2::text[])', '{credit,other}'],
+  [
+    `WITH given AS (SELECT unnest($1::bigint[]) AS id, unnest($2::text[]) AS kind)
+      INSERT INTO river_job(id, kind) SELECT coalesce(nullif(id, 0), nextval('river_job_id_seq'::regclass)), kind FROM given
+      ON CONFLICT (unique_key) WHERE river_job_state_in_bitmask(unique_states, state) DO NOTHING`,
+    binaryArray,
+  ],
+])("River's task is read from an array: %#", (sql, kinds) => {
+  expect(ofSql(sql, ['{}', kinds])).toEqual({ library: 'River', task: 'credit' });
+});
+
+test.each([
   [`lpush queue:default {"class":"Credit",${jid},"retry_count":0}`, 'Sidekiq', undefined],
   ['BRPOP mail mail\x06\x163 1', 'Celery', undefined],
-  ['SET rq:clean_started_registry:default 1', 'RQ', undefined],
-  ['ZADD rq:cron_schedulers 1 a', 'RQ', undefined],
-  ['EVALSHA 0 3 bull:credit:meta-paused bull:credit:id bull:credit:delayed', 'BullMQ', 'credit'],
-  ['hincrby j|250214|8:43 Credit|p 1', 'Sidekiq', undefined],
-  ['expire h|Shop::Credit-14-8:3 60', 'Sidekiq', undefined],
   ['incrby stat:processed 1', 'Redis', undefined],
   ['BRPOP queue:x 0', 'Redis', undefined],
   ['XREADGROUP GROUP g c BLOCK 0 STREAMS s >', 'Redis', undefined],
@@ -76,6 +126,9 @@ test.each([
   'DEL rq:job:1 balance',
   'XREAD STREAMS s 0',
   'EVAL script 0',
+  'LPUSH celery stalk',
+  'SET huey.redis.x 1',
+  'SET django_q:x:q 1',
   'MULTI',
 ])("%s is the application's command", (line) => {
   expect(ofRedis(line)).toBeUndefined();
@@ -83,7 +136,6 @@ test.each([
 
 test.each([
   'SELECT * FROM jobs FOR UPDATE SKIP LOCKED',
-  'UPDATE job_record SET salary = 1',
   'UPDATE river_levels SET level = 1',
   'INSERT INTO ledger SELECT id FROM pgboss.job',
   'SELECT pg_advisory_lock(1)',
@@ -92,26 +144,12 @@ test.each([
   expect(ofSql(sql)).toBeUndefined();
 });
 
-test.each([
-  [['cache unacked_index', 'cache unacked'], 'Celery'],
-  [['cache processes', 'cache worker1:*:*'], 'Sidekiq'],
-  [['cache rq:job:*', 'cache balance'], undefined],
-  [[], undefined],
-])('an EXEC that writes %j belongs to %s', (writes, library) => {
-  const use = queueUseOf({ protocol: 'redis', command: 'EXEC', parameters: [] }, { verb: 'commit', reads: [], writes });
-  expect(use?.library).toBe(library);
-});
-
-test('only the data of identified libraries is ignored', () => {
-  const places = ['cache unacked', 'django_celery_results_taskresult', 'cache stat:processed', 'jobs'];
-  expect(places.filter(matcherOf(queuePlacesOf(['Celery', 'Redis'])))).toEqual(places.slice(0, 2));
-});
-
 test("Sidekiq's heartbeats are named after their node", () => {
-  const isIgnored = matcherOf(queuePlacesOf(['Sidekiq'], ['worker1']));
-  expect(['cache worker1:*:*', 'cache cart:*:*'].map(isIgnored)).toEqual([true, false]);
+  const queues = withTables();
+  ofRedis('hset worker1:7:0123456789ab beat 1', queues);
+  expect(['cache worker1:*:*', 'cache cart:*:*'].map((place) => isIgnored(place, queues))).toEqual([true, false]);
 });
 
-test('Sidekiq loses the job of a killed worker', () => {
-  expect(['Celery', 'Sidekiq', 'Redis'].filter(losesJobOnKill)).toEqual(['Sidekiq']);
+test('some queues lose the job of a killed worker', () => {
+  expect(['Celery', 'Sidekiq', 'Solid Queue', 'Oban'].filter(losesJobOnKill)).toEqual(['Sidekiq', 'Solid Queue']);
 });

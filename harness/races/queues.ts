@@ -1,73 +1,68 @@
-/** Distinguishes the bookkeeping of well-known job queues from an application's own statements and data. */
+/**
+ * Distinguishes the bookkeeping of well-known job queues from an application's own statements and data. A library is identified by
+ * the columns of its tables, or by the form of its commands, which also show its prefix. A name alone leaves no data out.
+ */
 
 import { maskSecrets } from '../secrets/secrets.ts';
-import type { DecodedRequest, RedisRequest, SqlRequest } from '../statements/decoded-request.ts';
+import type { DecodedRequest } from '../statements/decoded-request.ts';
 import type { Footprint } from '../statements/footprint.ts';
 import { keyPatternOf } from './names.ts';
-import { isBlockingRead, redisCommandOf } from './queues/redis-command.ts';
-import { isAmbiguousBookkeeping, redisQueues } from './queues/redis-queues.ts';
-import { sqlQueueOf, sqlQueues } from './queues/sql-queues.ts';
+import type { Installation, QueueUse } from './queues/installation.ts';
+import { redisQueues } from './queues/redis-queues.ts';
+import { keyPatternsOf, RedisRecognizer } from './queues/redis-recognizer.ts';
+import { sqlQueues } from './queues/sql-queues.ts';
+import { SqlRecognizer, type TableColumns, tablePatternsOf } from './queues/sql-recognizer.ts';
 
-export interface QueueUse {
-  /** The library's name, or `Redis` or `SQL` if the statement does not identify it. */
-  readonly library: string;
-  /** The name of the application's task, if the statement enqueues one. */
-  readonly task?: string;
-}
+export type { Installation, QueueUse, TableColumns };
 
-const useOf = (library: string, task: string | undefined): QueueUse =>
-  task ? { library, task: keyPatternOf(maskSecrets(task)) } : { library };
+export const distinctInstallations = (all: readonly Installation[]): readonly Installation[] => [
+  ...new Map(all.map((each) => [JSON.stringify(each), each])).values(),
+];
 
-function execUseOf({ writes }: Footprint): QueueUse | undefined {
-  if (writes.length === 0) return undefined;
-  const written = writes.map((place) => place.slice(place.indexOf(' ') + 1));
-  const queue = redisQueues.find(
-    ({ keys, transactions }) => written.every((key) => keys.test(key)) || transactions?.test(written.join(' ')),
-  );
-  return queue && { library: queue.library };
-}
+export const describeInstallation = ({ library, prefix }: Installation): string =>
+  prefix === '' ? library : `${library} (with the prefix ${keyPatternOf(maskSecrets(prefix))})`;
 
-function redisUseOf(request: RedisRequest, footprint: Footprint): QueueUse | undefined {
-  const command = redisCommandOf(request);
-  if (command.name === 'exec') return execUseOf(footprint);
-  if (command.keys.length === 0) return undefined;
-  for (const queue of redisQueues) {
-    const task = queue.taskOf(command);
-    const ownsKeys = command.keys.every((key) => queue.keys.test(key));
-    if (task !== undefined || ownsKeys || queue.recognizes?.(command)) return useOf(queue.library, task);
+export class QueueRecognizer {
+  readonly #redis: RedisRecognizer;
+  readonly #sql: SqlRecognizer;
+
+  /**
+   * @param readSchemas Returns the tables of each database, as the same object while they are unchanged.
+   * @param known The installations that earlier runs have identified.
+   */
+  constructor(readSchemas: () => readonly TableColumns[], known: readonly Installation[] = []) {
+    this.#redis = new RedisRecognizer(known.filter(({ store }) => store === 'redis'));
+    this.#sql = new SqlRecognizer(
+      readSchemas,
+      known.filter(({ store }) => store === 'sql'),
+    );
   }
-  return isBlockingRead(command) || isAmbiguousBookkeeping(command) ? { library: 'Redis' } : undefined;
-}
 
-function sqlUseOf(request: SqlRequest, footprint: Footprint): QueueUse | undefined {
-  const queue = sqlQueueOf(request, footprint);
-  return queue && useOf(queue.library, queue.taskOf?.(request));
-}
+  get installations(): readonly Installation[] {
+    return [...this.#redis.installations, ...this.#sql.installations];
+  }
 
-/**
- * Returns undefined unless the statement is only the bookkeeping of a queue.
- *
- * @param footprint For a commit, it should list the writes of its transaction.
- */
-export function queueUseOf(decoded: DecodedRequest | undefined, footprint: Footprint): QueueUse | undefined {
-  if (decoded === undefined || decoded.protocol === 'http') return undefined;
-  return decoded.protocol === 'redis' ? redisUseOf(decoded, footprint) : sqlUseOf(decoded, footprint);
+  /** Returns undefined unless the statement is only the bookkeeping of a queue. */
+  useOf(decoded: DecodedRequest | undefined, footprint: Footprint): QueueUse | undefined {
+    if (decoded === undefined || decoded.protocol === 'http') return undefined;
+    const use = decoded.protocol === 'redis' ? this.#redis.useOf(decoded) : this.#sql.useOf(decoded, footprint);
+    return use?.task ? { ...use, task: keyPatternOf(maskSecrets(use.task)) } : use && { library: use.library };
+  }
 }
 
 /**
- * Returns the patterns for `DataRules.ignored` that cover the bookkeeping of these libraries.
+ * Returns the patterns for `DataRules.ignored` that cover the bookkeeping of these installations.
  *
- * @param nodes The application's nodes, after which Sidekiq names its heartbeats.
+ * @param nodes The application's nodes, after which a library may name its heartbeats.
  */
-export function queuePlacesOf(libraries: readonly string[], nodes: readonly string[] = []): readonly string[] {
-  const isUsed = ({ library }: QueueUse): boolean => libraries.includes(library);
-  const keys = redisQueues
-    .filter(isUsed)
-    .flatMap(({ places, placeOfHost }) => [...places, ...(placeOfHost ? nodes.map(placeOfHost) : [])]);
-  const tables = sqlQueues.filter(isUsed).flatMap(({ names }) => names);
-  return [...keys.map((key) => `* ${key}`), ...tables];
-}
+export const queuePlacesOf = (
+  installations: readonly Installation[],
+  nodes: readonly string[] = [],
+): readonly string[] =>
+  installations.flatMap((each) =>
+    each.store === 'sql' ? tablePatternsOf(each) : keyPatternsOf(each, nodes).map((key) => `* ${keyPatternOf(key)}`),
+  );
 
 /** Whether no setting makes the library deliver a job again after its worker was killed. */
 export const losesJobOnKill = (library: string): boolean =>
-  redisQueues.some((queue) => queue.library === library && queue.losesJobOnKill);
+  [...redisQueues, ...sqlQueues].some((queue) => queue.library === library && queue.losesJobOnKill);

@@ -14,7 +14,7 @@ import type { RaceGap } from './gaps.ts';
 import type { HttpRequest, HttpResponse } from './http-messages.ts';
 import type { Activity, AwaitedJob, JobFault, JobInterruption } from './jobs.ts';
 import type { Lookup } from './lookups.ts';
-import type { QueueUse } from './queues.ts';
+import type { Installation, QueueUse } from './queues.ts';
 import type { RequestSource } from './request-source.ts';
 import type { HoldPoint } from './results.ts';
 import type { StatementInterior, WrittenTable } from './statement-interior.ts';
@@ -116,6 +116,8 @@ export interface Background {
   readonly roles: readonly string[];
   /** Whether some work is so rare that only a whole day shows it. */
   readonly hasDistantJobs?: boolean;
+  /** The queue libraries that have been identified. */
+  readonly queues?: readonly Installation[];
   /** Those of `sites` that are the application's own work, and not that of a queue or a connection. */
   readonly workSites?: readonly string[];
   /** The minutes of the day, in UTC, at which work starts that no pending timer announces. */

@@ -8,7 +8,10 @@ import { plansOf } from '../../harness/systems/validate-target.ts';
 import type { TrialSetting } from './setting.ts';
 
 const runsProxy = ({ entrypoint, command, container }: ContainerPlan): boolean =>
-  matchesKnown('proxyCommand', [entrypoint, command, container?.image.config.command].flatMap((words) => words?.[0] ?? []));
+  matchesKnown(
+    'proxyCommand',
+    [entrypoint, command, container?.image.config.command].flatMap((words) => words?.[0] ?? []),
+  );
 
 export class CallGraph {
   /** The nodes to which a proxy passes the test's requests. */

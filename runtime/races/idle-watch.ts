@@ -69,7 +69,8 @@ function pollMsOf({ bySite }: Period): number {
 function plainPollersIn(visits: readonly Visit[], watchedMs: number, scope: TrialSetting['scope']): readonly string[] {
   const polls = [...groupBy(visits, ({ statement: { from, site } }) => `${from} ${site}`).values()];
   const nodes = polls.flatMap((each) => (each.length * pollMsMax >= watchedMs ? each[0]!.statement.from : []));
-  const isPlain = (node: string): boolean => !matchesKnown('strictSchedulerFile', scope.programsOf?.(node).loadedFiles() ?? []);
+  const isPlain = (node: string): boolean =>
+    !matchesKnown('strictSchedulerFile', scope.programsOf?.(node).loadedFiles() ?? []);
   return [...new Set(nodes)].filter(isPlain);
 }
 
@@ -79,7 +80,7 @@ function plainPollersIn(visits: readonly Visit[], watchedMs: number, scope: Tria
  * @param hasWorked Whether the test has shown any background work.
  */
 export async function watchIdle(
-  { test, scope }: TrialSetting,
+  { test, scope, queues }: TrialSetting,
   watch: StatementWatch,
   data: DataWatch,
   hasWorked: boolean,
@@ -107,6 +108,7 @@ export async function watchIdle(
       pollMs: pollMsOf(period),
       watchedMs,
       roles: [...new Set(statements.map(({ from }) => watch.roleOf(from)))],
+      queues: queues.installations,
       workSites: [...period.bySite].flatMap(([site, [first]]) => (mayBeginJob(first!.statement) ? site : [])),
     },
     plainPollers: plainPollersIn(visits, watchedMs, scope).map((node) => watch.roleOf(node)),

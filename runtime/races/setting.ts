@@ -1,3 +1,4 @@
+import type { QueueRecognizer } from '../../harness/races/queues.ts';
 import type { Trial } from '../../harness/races/trial.ts';
 import type { Scenario, ScenarioContext } from '../../harness/scenarios/scenario.ts';
 import type { CredentialFinder } from '../../harness/secrets/credential-finder.ts';
@@ -38,6 +39,7 @@ export interface TrialSetting {
   readonly scope: ScenarioScope;
   readonly startClient: StartClient;
   readonly cron: CronCommands;
+  readonly queues: QueueRecognizer;
   /** Collects the credentials of this run, for the thread that prints the results. */
   readonly credentials: CredentialFinder;
 }

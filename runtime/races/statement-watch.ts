@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Access, AccessReader } from '../../harness/races/access.ts';
 import { ownStatementTag } from '../../harness/races/own-statements.ts';
-import { type QueueUse, queueUseOf } from '../../harness/races/queues.ts';
+import type { QueueUse } from '../../harness/races/queues.ts';
 import type { Statement } from '../../harness/races/trial.ts';
 import { scenarioSender } from '../../harness/scenarios/hold.ts';
 import { columnUseOf } from '../../harness/statements/column-use.ts';
@@ -105,7 +105,7 @@ export class StatementWatch {
 
   #queueOf({ decoded }: GatedRequest, access: Access): QueueUse | undefined {
     const { transaction, verb, reads, writes } = access;
-    const use = queueUseOf(decoded, access);
+    const use = this.#setting.queues.useOf(decoded, access);
     if (transaction === undefined) return use;
     const library = this.#transactionQueues.get(transaction);
     if (verb === 'commit' || verb === 'rollback') return library ? { library } : undefined;

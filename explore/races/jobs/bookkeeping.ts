@@ -3,7 +3,7 @@
 import { allowances } from '../../../checkers/serial/allowances/allowances.ts';
 import type { DataRules } from '../../../checkers/serial/generated-values.ts';
 import { overlaps, resourcesOf } from '../../../harness/races/access.ts';
-import { queuePlacesOf } from '../../../harness/races/queues.ts';
+import { describeInstallation, queuePlacesOf } from '../../../harness/races/queues.ts';
 import type { Pair } from '../pairs.ts';
 import type { RecordedTest } from '../recorded-test.ts';
 import type { TestJob } from './test-jobs.ts';
@@ -42,14 +42,15 @@ function seesAllTasks({ jobs, idleJobs, background }: RecordedTest, { first, sec
 
 /** Returns the rules with which a pair starts, and notes what they leave out. */
 export function rulesFor(test: RecordedTest, pair: Pair): DataRules {
-  const { rules, jobs, queues, gaps, attemptCounters, trials } = test;
+  const { rules, jobs, background, gaps, attemptCounters, trials } = test;
   const { first, second, expectsOnce, fault } = pair;
   const nodes = (trials.test.withTwoCopies ?? trials.test.spec).roles?.flatMap((role) => role.nodes) ?? [];
-  const libraries = queues.filter((name) => queuePlacesOf([name]).length > 0);
+  const { queues = [] } = background;
+  const libraries = queues.map(describeInstallation);
   if (first.job === undefined && !expectsOnce) {
     if (libraries.length === 0 || !seesAllTasks(test, pair)) return rules;
     gaps.add('queue-data', libraries);
-    return { ...rules, ignored: [...rules.ignored, ...queuePlacesOf(libraries, nodes)] };
+    return { ...rules, ignored: [...rules.ignored, ...queuePlacesOf(queues, nodes)] };
   }
   const isWebhook = first.job === undefined;
   const ofLeases = fault === undefined ? [] : leaseCountersOf(test);

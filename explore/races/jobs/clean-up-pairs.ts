@@ -6,7 +6,6 @@
 import { groupBy } from '../../../checkers/group-by.ts';
 import { overlaps, resourcesOf, withoutWritesTo } from '../../../harness/races/access.ts';
 import type { Background } from '../../../harness/races/trial.ts';
-import { mayWriteItself } from '../followers.ts';
 import type { Pair } from '../pairs.ts';
 import type { RecordedTest } from '../recorded-test.ts';
 import type { TestRequest } from '../test-requests.ts';
@@ -45,7 +44,7 @@ export function cleanUpPairsOf(test: RecordedTest, others: readonly Pair[], keep
   const isFrequent = (job: TestJob): boolean => isPoll(job, background) && background.pollMs > 0;
   const working = jobs.filter((each) => each.job.isPeriodic && !isFrequent(each));
   const ticks = groupBy([...idleTicks, ...working], ({ name, job }) => `${name} ${job.entry.site}`);
-  const writing = requests.filter((each) => each.isWriting && mayWriteItself(each));
+  const writing = requests.filter(({ isWriting }) => isWriting);
   return [...ticks.values()].flatMap((runs) => {
     const tick = runs[0]!;
     const { reads, writes } = resourcesOf(runs);
@@ -53,6 +52,15 @@ export function cleanUpPairsOf(test: RecordedTest, others: readonly Pair[], keep
       others.some(({ first, second }) => first.name === tick.name && second.signature === signature);
     return writing
       .filter((request) => !isPaired(request) && (keepsAll || overlaps(earlyWritesOf(request), [...reads, ...writes])))
-      .map((second): Pair => ({ form: 'pair', first: runBefore(tick, second, background), second, setUps: [[]], copies: 1, rank: 'jobAndRequest' }));
+      .map(
+        (second): Pair => ({
+          form: 'pair',
+          first: runBefore(tick, second, background),
+          second,
+          setUps: [[]],
+          copies: 1,
+          rank: 'jobAndRequest',
+        }),
+      );
   });
 }

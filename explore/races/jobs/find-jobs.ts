@@ -3,6 +3,7 @@
 import { groupBy } from '../../../checkers/group-by.ts';
 import { conflicts, resourcesOf } from '../../../harness/races/access.ts';
 import { jobMsMax, mayBeginJob } from '../../../harness/races/jobs.ts';
+import { distinctInstallations } from '../../../harness/races/queues.ts';
 import type { Background } from '../../../harness/races/trial.ts';
 import { mayWriteItself } from '../followers.ts';
 import { runInOrder } from '../ordered-tasks.ts';
@@ -135,11 +136,17 @@ class JobFinder {
     return {
       ...this.#test,
       jobs,
-      idleTicks: withStoredNames(idleTicksOf(all, jobs, surroundings), this.#storedNames.filter((name) => !jobs.some((job) => job.name === name))),
+      idleTicks: withStoredNames(
+        idleTicksOf(all, jobs, surroundings),
+        this.#storedNames.filter((name) => !jobs.some((job) => job.name === name)),
+      ),
       idleJobs: this.#idleJobsOf(all, jobs),
       queues: [...new Set([...this.#test.queues, ...all.flatMap(({ activity }) => activity.libraries)])],
       background: {
         ...this.#background,
+        queues: distinctInstallations(
+          [this.#background, ...all.map(({ activity }) => activity)].flatMap(({ queues = [] }) => queues),
+        ),
         gapMs: Math.max(0, ...jobs.map(({ job }) => job.gapMs)),
         workMs: Math.ceil(Math.max(0, ...all.map(({ units }) => workMsOf(units)))),
         hasDistantJobs: units.some(({ entry }) => !frequent.has(entry)),

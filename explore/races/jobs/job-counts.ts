@@ -34,6 +34,13 @@ export function jobCountsOf(
 export function noteUntestedJobs(gaps: Gaps, tests: readonly RecordedTest[], pairs: readonly RacePair[]): void {
   const { untested, idle, idleRaced } = namesOf(tests, pairs);
   gaps.add('untested-jobs', untested);
-  gaps.add('idle-jobs', [...idle].filter((name) => !idleRaced.has(name)));
-  gaps.add('idle-jobs', idleRaced, 'these jobs changed no data after any request, so they were only raced with half-done requests');
+  gaps.add(
+    'idle-jobs',
+    [...idle].filter((name) => !idleRaced.has(name)),
+  );
+  gaps.add(
+    'idle-jobs',
+    idleRaced,
+    'these jobs changed no data after any request, so they were only raced with half-done requests',
+  );
 }

@@ -56,7 +56,7 @@ function changesOf(
   { changes, trigger, activity }: WatchedRequest,
 ): readonly Change[] {
   const { writes } = resourcesOf(ofApplication(statements));
-  const isBookkeeping = matcherOf(queuePlacesOf(activity.libraries));
+  const isBookkeeping = matcherOf(queuePlacesOf(activity.queues));
   const all = changes.filter((change) => !isBookkeeping(change.table) && !isRenewal(change, trigger.context));
   const own = all.filter(({ table }) => overlaps([table], [...writes, ...inboxes]));
   // A function hides the tables that it writes, and a scheduler may take effect only through the tasks that it enqueues.
@@ -150,12 +150,18 @@ export const jobsAfter = (watched: WatchedRequest, surroundings: Surroundings): 
     .filter(({ isWriting }) => isWriting);
 
 /** Returns the periodic work that has changed nothing after any request. */
-export function idleTicksOf(all: readonly WatchedRequest[], jobs: readonly TestJob[], surroundings: Surroundings): readonly TestJob[] {
+export function idleTicksOf(
+  all: readonly WatchedRequest[],
+  jobs: readonly TestJob[],
+  surroundings: Surroundings,
+): readonly TestJob[] {
   const working = new Set(jobs.flatMap(({ job }) => job.sites));
   const isIdleTick = ({ isPeriodic, entry, tasks }: WorkUnit): boolean =>
     isPeriodic && !working.has(entry) && tasks.every(({ atMs }) => atMs > 0);
   const ticks = all.flatMap((watched) =>
-    [...groupBy(watched.units.filter(isIdleTick), signatureOf).values()].map(([first]) => jobOf([first!], watched, surroundings)),
+    [...groupBy(watched.units.filter(isIdleTick), signatureOf).values()].map(([first]) =>
+      jobOf([first!], watched, surroundings),
+    ),
   );
   return [...groupBy(ticks, ({ signature }) => signature).values()].map(([first]) => first!);
 }

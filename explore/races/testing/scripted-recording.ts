@@ -4,6 +4,7 @@ import { deviationFromTest } from '../../../harness/harvest/deviation.ts';
 import type { HarvestedRequest } from '../../../harness/harvest/harvest.ts';
 import { resourcesOf } from '../../../harness/races/access.ts';
 import type { Burst } from '../../../harness/races/jobs.ts';
+import type { Installation } from '../../../harness/races/queues.ts';
 import type {
   Experiment,
   Position,
@@ -22,6 +23,11 @@ const hourMs = 3_600_000;
 
 /** The stops of a watched day at which a job runs. */
 const stopsBySchedule = { once: [0], hourly: [1], constant: [0, 1, 2, 3] };
+
+const installationsIn = (statements: readonly Statement[]): readonly Installation[] =>
+  statements.flatMap(({ queue, writes }) =>
+    queue ? { library: queue.library, store: 'redis', prefix: '', queue: writes[0]?.split(' ')[1] } : [],
+  );
 
 function originOf(
   { method, path, harvested }: ScriptedRequest,
@@ -110,12 +116,16 @@ function burstAt(stop: number, statements: readonly Statement[]): Burst {
   };
 }
 
-export function watch(cluster: ScriptedCluster, { position, background }: Experiment): NonNullable<TrialReport['watched']> {
+export function watch(
+  cluster: ScriptedCluster,
+  { position, background }: Experiment,
+): NonNullable<TrialReport['watched']> {
   const { handle, job } = cluster.requestAt(position);
   cluster.serveBefore(position);
-  const tasks = cluster
-    .run(handle)
-    .flatMap(({ queue }) => (queue?.task ? { name: queue.task, library: queue.library, atMs: 0, stop: 0 } : []));
+  const statements = cluster.run(handle);
+  const tasks = statements.flatMap(({ queue }) =>
+    queue?.task ? { name: queue.task, library: queue.library, atMs: 0, stop: 0 } : [],
+  );
   cluster.mark();
   const isDropped = job?.minute !== undefined && !background.scheduledMinutes?.includes(job.minute);
   const stops = job === undefined || isDropped ? [] : stopsBySchedule[job.schedule ?? 'once'];
@@ -124,6 +134,7 @@ export function watch(cluster: ScriptedCluster, { position, background }: Experi
     bursts,
     tasks,
     libraries: tasks.map(({ library }) => library),
+    queues: installationsIn(statements),
     roles: bursts.map(({ role }) => role),
     skippedTimers: cluster.application.skippedTimers ?? { late: [], opaque: [], unreached: [] },
     failedCommands: cluster.application.failedCommands ?? {},

@@ -1,4 +1,5 @@
 import { type DatabaseCopy, harvestLimits } from '../../../harness/harvest/harvest.ts';
+import { sqlQueues } from '../../../harness/races/queues/sql-queues.ts';
 
 /** Runs one statement with one column of text, and resolves with its values. */
 export type TextQuery = (sql: string) => Promise<readonly string[]>;
@@ -28,17 +29,8 @@ const isMigrationHistory = (table: string): boolean =>
     table,
   );
 
-/** The tables in which a running worker has registered itself, its queues, or its schedules. It does so only at its start. */
-const workerRegistries: readonly RegExp[] = [
-  /^pgboss\.(?:version|queue|schedule|subscription)$/,
-  // Its jobs refer to their tasks by ids that a worker remembers.
-  /^graphile_worker\./,
-  /^solid_queue_(?:processes|recurring_tasks)$/,
-  /^(?:good_job_processes|que_lockers|procrastinate_workers|scheduled_task_record)$/,
-];
-
 /** Whether loading a case leaves a table, or the sequence of its ids, as it is. */
 export function isKeptByServer(name: string): boolean {
   const table = name.replace(/^public\.|_id_seq$/g, '');
-  return isMigrationHistory(table) || workerRegistries.some((pattern) => pattern.test(table));
+  return isMigrationHistory(table) || sqlQueues.some(({ registries }) => registries?.test(table));
 }

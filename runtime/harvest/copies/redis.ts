@@ -4,6 +4,7 @@ import { connect } from 'node:net';
 import { groupBy } from '../../../checkers/group-by.ts';
 import type { DatabaseCopy } from '../../../harness/harvest/harvest.ts';
 import { ownStatementTag } from '../../../harness/races/own-statements.ts';
+import { redisQueues } from '../../../harness/races/queues/redis-queues.ts';
 import { type Copier, rowsReadMax } from './copier.ts';
 
 const columns = ['key', 'lifetimeMs', 'dump'];
@@ -23,8 +24,7 @@ for number in redis.call('INFO', 'keyspace'):gmatch('db(%d+):') do
 end
 return '[' .. table.concat(rows, ',') .. ']'`;
 
-/** The keys in which a running worker has registered itself, its queues, or its schedules. It does so only at its start. */
-const workerRegistries: readonly string[] = ['_kombu.binding*', 'redbeat:*', 'rq:worker:*', 'rq:workers*'];
+const workerRegistries = redisQueues.flatMap(({ registries = [] }) => registries);
 
 const loadScript = `-- ${ownStatementTag}
 local function bytes(hex) return (hex:gsub('..', function(pair) return string.char(tonumber(pair, 16)) end)) end

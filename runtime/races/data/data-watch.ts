@@ -2,6 +2,7 @@
 
 import { setMaxListeners } from 'node:events';
 import type { Change } from '../../../checkers/serial/outcome.ts';
+import type { TableColumns } from '../../../harness/races/queues.ts';
 import type { SequenceValues } from '../../../harness/races/trial.ts';
 import type { DatabaseProtocol } from '../../../harness/systems/database-protocol.ts';
 import { protocolOfUrl } from '../../../harness/systems/databases.ts';
@@ -37,6 +38,10 @@ export class DataWatch {
 
   get idColumns(): Store['idColumns'] {
     return Object.assign({}, ...[...this.#stores.values()].map(({ idColumns }) => idColumns));
+  }
+
+  get schemas(): readonly TableColumns[] {
+    return [...this.#stores.values()].flatMap(({ columns }) => columns ?? []);
   }
 
   /** By the database's node. */

@@ -3,6 +3,7 @@
 import { groupBy } from '../../../checkers/group-by.ts';
 import type { IdColumn } from '../../../checkers/serial/generated-values.ts';
 import { keyLogPrefix } from '../../../harness/races/own-statements.ts';
+import type { TableColumns } from '../../../harness/races/queues.ts';
 import { quotedName, userSchemas } from '../../../harness/sql/mysql-syntax.ts';
 import { type Definition, StoredCode } from './stored-code.ts';
 
@@ -63,6 +64,7 @@ export interface Schema {
   readonly version: string | undefined;
   readonly tables: readonly Table[];
   readonly cascades: readonly Cascade[];
+  readonly columns: TableColumns;
   readonly idColumns: Readonly<Record<string, IdColumn>>;
   /** The quoted names of MariaDB's sequences. */
   readonly sequences: readonly string[];
@@ -253,6 +255,9 @@ export async function readSchema(query: Query, known: Schema | undefined): Promi
   return {
     version: isSettled ? version : undefined,
     tables,
+    columns: new Map(
+      found.map((table) => [nameOf(table), columnsOf.get(quotedNameOf(table))?.map(({ field }) => field) ?? []]),
+    ),
     cascades: await readCascades(query, tables, keysOf),
     idColumns: Object.fromEntries(idColumns),
     sequences: sequences.map(quotedNameOf),

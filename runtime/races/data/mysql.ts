@@ -109,6 +109,10 @@ export class MysqlStore implements Store {
     this.barrier = new MysqlBarrier(present, connect, () => this.#readSchema());
   }
 
+  get columns(): Store['columns'] {
+    return this.#schema?.columns;
+  }
+
   get idColumns(): Store['idColumns'] {
     return this.#schema?.idColumns ?? {};
   }

@@ -1,6 +1,7 @@
 /** Reads the tables and keys of a PostgreSQL database. */
 
 import type { IdColumn } from '../../../checkers/serial/generated-values.ts';
+import type { TableColumns } from '../../../harness/races/queues.ts';
 import type { Query } from './postgres-session.ts';
 import type { OmittedData } from './store.ts';
 
@@ -8,12 +9,14 @@ export interface Table {
   readonly name: string;
   readonly quotedName: string;
   readonly key: readonly string[] | null;
+  readonly columns: readonly string[] | null;
 }
 
 export interface Schema {
   /** Changes whenever a table is created, dropped, or renamed. */
   readonly version: string | undefined;
   readonly tables: readonly Table[];
+  readonly columns: TableColumns;
   readonly idColumns: Readonly<Record<string, IdColumn>>;
 }
 
@@ -24,7 +27,8 @@ const userTables = `pg_class WHERE relkind = 'r' AND relpersistence <> 't'
 
 const tablesQuery = `SELECT ${nameOf('oid')} AS name, oid::regclass::text AS "quotedName",
     (SELECT json_agg(attname) FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY(indkey[:indnkeyatts - 1])
-      WHERE indrelid = pg_class.oid AND indisprimary) AS key
+      WHERE indrelid = pg_class.oid AND indisprimary) AS key,
+    (SELECT json_agg(attname) FROM pg_attribute WHERE attrelid = pg_class.oid AND attnum > 0) AS columns
   FROM ${userTables} ORDER BY 2`;
 
 /** Foreign keys come last, so that they win if a column is both. */
@@ -49,7 +53,12 @@ export async function readSchema(query: Query, known: Schema | undefined): Promi
   if (known !== undefined && version === known.version) return known;
   const tables = await query<Table>(tablesQuery);
   const columns = await query<IdColumn & { place: string }>(idColumnsQuery);
-  return { version, tables, idColumns: Object.fromEntries(columns.map(({ place, ...column }) => [place, column])) };
+  return {
+    version,
+    tables,
+    columns: new Map(tables.map((table) => [table.name, table.columns ?? []])),
+    idColumns: Object.fromEntries(columns.map(({ place, ...column }) => [place, column])),
+  };
 }
 
 export const readOmitted = (query: Query): Promise<readonly OmittedData[]> => query(omittedQuery);

@@ -76,6 +76,10 @@ export class PostgresStore implements Store {
     this.barrier = new PostgresBarrier(present, () => this.#readTables());
   }
 
+  get columns(): Store['columns'] {
+    return this.#schema?.columns;
+  }
+
   get idColumns(): Store['idColumns'] {
     return this.#schema?.idColumns ?? {};
   }

@@ -1,11 +1,14 @@
 import type { DataRules } from '../../../checkers/serial/generated-values.ts';
 import type { Change } from '../../../checkers/serial/outcome.ts';
+import type { TableColumns } from '../../../harness/races/queues.ts';
 import type { WrittenTable } from '../../../harness/races/statement-interior.ts';
 import type { StoredCode } from './stored-code.ts';
 
 /** The part of `races` that depends on the kind of database. */
 export interface Store {
   readonly idColumns: DataRules['idColumns'];
+  /** The same object for as long as the schema is unchanged. Absent if the database has no tables. */
+  readonly columns?: TableColumns | undefined;
   /** Remembers the committed data. It must not block the application or the test. */
   mark(): Promise<void>;
   /** Remembers the rows that expire, so that `changes` has them even if they are gone by then. */

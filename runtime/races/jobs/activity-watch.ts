@@ -23,8 +23,8 @@ import {
 } from '../statement-watch.ts';
 import { Timeline } from '../timeline.ts';
 import { LateTimers } from './late-timers.ts';
-import { runCommand } from './run-command.ts';
 import { daySteps, stopsOf } from './regular-stops.ts';
+import { runCommand } from './run-command.ts';
 import { TimeSkips } from './time-skips.ts';
 
 /** A request's statements are delayed by this, so that one which it does not await is still pending at its reply. */
@@ -315,6 +315,7 @@ export class ActivityWatch {
       tasks: this.#tasks.map((task) => ({ ...task, atMs: task.atMs - this.#repliedMs })),
       libraries: [...new Set(this.#watch.statements.flatMap(({ queue }) => queue?.library ?? []))],
       roles: [...new Set(this.#watch.statements.map(({ from }) => this.#watch.roleOf(from)))],
+      queues: this.#setting.queues.installations,
       skippedTimers: this.#lateTimers.summary,
       failedCommands: this.#failedCommands,
     };

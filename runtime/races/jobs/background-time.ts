@@ -4,8 +4,8 @@ import { mayBeginJob } from '../../../harness/races/jobs.ts';
 import type { Background } from '../../../harness/races/trial.ts';
 import type { TrialSetting } from '../setting.ts';
 import { roundTripMsMax, type SeenStatement, settling, untilQuiet } from '../statement-watch.ts';
-import { runCommand } from './run-command.ts';
 import { retrySteps, type Steps, stopsOf } from './regular-stops.ts';
+import { runCommand } from './run-command.ts';
 import { TimeSkips, type Walk } from './time-skips.ts';
 
 /** One command may prepare the work of another, as one does that releases stuck rows. */
@@ -32,7 +32,7 @@ export class BackgroundTime {
   }
 
   delivered(seen: SeenStatement): void {
-const { statement } = seen;
+    const { statement } = seen;
     this.#skips.note(seen);
     if (statement.isOfJob || (!this.#pollSites.has(statement.site) && mayBeginJob(statement)))
       this.#workedMs = performance.now();

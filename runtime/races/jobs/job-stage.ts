@@ -13,8 +13,8 @@ import { roundTripMsMax, type SeenStatement, type StatementWatch } from '../stat
 import type { Timeline } from '../timeline.ts';
 import type { BackgroundTime } from './background-time.ts';
 import { JobGate, type JobRun } from './job-gate.ts';
-import { type CommandRun, commandMsMax } from './run-command.ts';
 import { daySteps, leaseSteps, retrySteps, type Steps, stopsOf } from './regular-stops.ts';
+import { type CommandRun, commandMsMax } from './run-command.ts';
 
 /** A job may start this much sooner or later than in the recording, apart from the phase of its polls. */
 const toleranceMs = 2000;

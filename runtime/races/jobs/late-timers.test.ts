@@ -12,6 +12,11 @@ test('timers count if they are late again and again, or longer than a day', () =
     timer('weekly', 'native', 7 * 86_400_000, Infinity),
   ];
   const timers = new LateTimers();
-  for (let stop = 0; stop < 6; stop++) timers.note([...always, ...(stop % 2 ? [timer('pool', 'referenced', 10_000)] : [])], 5000);
-  expect(timers.summary).toEqual({ late: ['ticker', 'interval', 'loop'], opaque: ['ticker', 'loop'], unreached: ['weekly'] });
+  for (let stop = 0; stop < 6; stop++)
+    timers.note([...always, ...(stop % 2 ? [timer('pool', 'referenced', 10_000)] : [])], 5000);
+  expect(timers.summary).toEqual({
+    late: ['ticker', 'interval', 'loop'],
+    opaque: ['ticker', 'loop'],
+    unreached: ['weekly'],
+  });
 });

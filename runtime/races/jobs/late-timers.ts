@@ -30,7 +30,8 @@ export class LateTimers {
     const late = this.#pending.filter(({ dueMs }) => dueMs < nowMs - graceMs);
     for (const id of new Set(late.map(({ id }) => id))) this.#lateStops.set(id, 1 + (this.#lateStops.get(id) ?? 0));
     // An idle connection gets a new timeout after each run of a job.
-    for (const id of this.#lateStops.keys()) if (!this.#pending.some((timer) => timer.id === id)) this.#lateStops.delete(id);
+    for (const id of this.#lateStops.keys())
+      if (!this.#pending.some((timer) => timer.id === id)) this.#lateStops.delete(id);
     this.#late.push(...late.filter(({ id }) => this.#lateStops.get(id) === lateStopsMin));
   }
 

@@ -122,7 +122,9 @@ export class TimeSkips {
 
   #timers(): readonly NodeTimer[] {
     return this.#freezer!.nodes.flatMap(({ node, role = defaultRole }) =>
-      this.#setting.scope.programsOf!(node).timers().map((timer) => ({ ...timer, node, role })),
+      this.#setting.scope.programsOf!(node)
+        .timers()
+        .map((timer) => ({ ...timer, node, role })),
     );
   }
 }

@@ -3,7 +3,8 @@ import { TimerChoice } from './timer-choice.ts';
 
 const timer = (dueS, lengthS) => ({ id: 'app1 7', dueMs: 1000 * dueS, lengthMs: 1000 * lengthS });
 
-const isChosen = (choice, each, stepsLeft = 0) => choice.choose([each], { startMs: 0, endMs: 1_800_000, stepsLeft }).length === 1;
+const isChosen = (choice, each, stepsLeft = 0) =>
+  choice.choose([each], { startMs: 0, endMs: 1_800_000, stepsLeft }).length === 1;
 
 test.each([
   ['a nightly timer', true, timer(1020, 86_400), 1],

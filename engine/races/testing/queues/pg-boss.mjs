@@ -3,7 +3,7 @@ import { credit, serve } from './shop.mjs';
 
 const PgBoss = createRequire(import.meta.url)(`${process.env.FTEST_RUNNERS}/pg-boss`);
 
-const boss = new PgBoss(process.env.DATABASE_URL);
+const boss = new PgBoss({ connectionString: process.env.DATABASE_URL, schema: 'background' });
 boss.on('error', console.error);
 await boss.start();
 
