@@ -397,6 +397,13 @@ const rows = {
     commands: ['test', 'bin', 'explore', 'races'],
     misuse: needsSimulatedPrograms,
   },
+  startTime: {
+    flags: '--start-time <date>',
+    group: 'Target',
+    help: "the start of simulated time, such as 2026-03-31T09:30Z (default: the target's startTime or 2026-01-01, unless an input is newer)",
+    commands: ['test', 'bin', 'explore', 'races'],
+    misuse: needsSimulatedPrograms,
+  },
   warmUpMs: {
     flags: '--warm-up <s>',
     group: 'Target',

@@ -31,6 +31,7 @@ const testFields = [
   'runtime',
   'supervised',
   'yieldAt',
+  'startTime',
   'nodes',
   'targetOption',
   'audit',

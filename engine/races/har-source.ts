@@ -8,11 +8,12 @@ import { displayList, displayText, plural } from '../../history/display.ts';
 import { loadHar } from '../../runtime/races/sources/har-file.ts';
 import { clientRolesOf } from '../../runtime/user-tests/test-urls.ts';
 import type { PreparedTest } from '../spec/prepare-test.ts';
+import type { DatedInput } from '../spec/start-time/start-time.ts';
 
 type Prepared = PreparedTest<'races'>;
 
 /** Replaces the test's source with its recording. The notice says which requests are used. Throws a BadInput. */
-export function withRecording(prepared: Prepared): Prepared & { readonly notice: string } {
+export function withRecording(prepared: Prepared): Prepared & { readonly notice: string; readonly date: DatedInput } {
   const { spec, options } = prepared;
   const file = options.har!;
   const { entries, digest } = loadHar(file);
@@ -24,10 +25,13 @@ export function withRecording(prepared: Prepared): Prepared & { readonly notice:
     throw SpecError.unknownName(`${file}: ${problem} (--har-origin ROLE=ORIGIN chooses the role)`);
   }
   const source: HarSource = { kind: 'har', file, digest, origins };
-  const used = `${select(entries, origins).entries.length} of the ${plural(entries.length, 'request')} in ${file}`;
+  const selected = select(entries, origins).entries;
+  const used = `${selected.length} of the ${plural(entries.length, 'request')} in ${file}`;
   return {
     ...prepared,
     spec: { ...spec, trial: { ...spec.trial!, source } },
+    // A replay has no pauses, so with an earlier start the times in its requests would be in the future.
+    date: { timeMs: Date.parse(selected.at(-1)?.startedAt ?? ''), subject: `the recording ${file}` },
     notice: displayText(`using ${used}, which were recorded at ${displayList(Object.keys(origins))}`),
   };
 }

@@ -3,14 +3,17 @@
 import type { RacedTest } from '../../explore/races/trials.ts';
 import type { TestSelection } from '../../harness/harvest/harvest.ts';
 import { withOptions } from '../../harness/options/spec-options.ts';
+import { formatInstant } from '../../harness/options/value-types.ts';
 import type { RaceResults } from '../../harness/races/verdict.ts';
 import { commandWorkload } from '../../harness/scenarios/scenario.ts';
 import { resolveTest } from '../../harness/spec/resolved-test.ts';
 import { SpecError, type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
+import { startMsOf } from '../../harness/spec/start-time.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
 import { roleOfHost } from '../../harness/systems/stand-ins.ts';
 import type { Session } from '../progress.ts';
 import { type PreparedTest, prepareTest } from '../spec/prepare-test.ts';
+import { startAfter } from '../spec/start-time/start-time.ts';
 import { imageDigestsIn } from '../spec/test-images.ts';
 import { withRecording } from './har-source.ts';
 
@@ -20,8 +23,8 @@ export interface PreparedRaces extends Prepared {
   readonly tests: readonly RacedTest[];
   /** The scenarios that choose their own order or faults. */
   readonly skippedScenarios: readonly string[];
-  /** Says which requests of a recording are used. */
-  readonly notice?: string | undefined;
+  /** They say which requests of a recording are used, and which inputs have moved the clocks. */
+  readonly notices?: readonly string[];
 }
 
 /** A whole test is one step of a scenario. */
@@ -85,7 +88,7 @@ const noSources: SourceOptions = { workload: commandWorkload, test: undefined, h
 
 /** Throws a SpecError unless the input names an application with a database, and at least one test. */
 export async function prepareRaces(
-  input: SourceOptions & { readonly runtime?: unknown },
+  input: SourceOptions & { readonly runtime?: unknown; readonly storedStartTime?: unknown },
   session: Session,
   selection?: TestSelection,
 ): Promise<PreparedRaces> {
@@ -99,8 +102,18 @@ export async function prepareRaces(
     ...(recorded === undefined ? [] : [recorded]),
     ...(harvest === undefined ? [] : [await withHarvest(await prepare({ harvest }), session, selection)]),
   ];
-  if (named[0] !== undefined)
-    return { ...named[0], tests: named.map(racedTestOf), skippedScenarios: [], notice: recorded?.notice };
+  if (named[0] !== undefined) {
+    const isFixed = (named[0].given.startTime ?? input.storedStartTime) !== undefined;
+    const dated = named.map((each) => ({
+      ...each,
+      notice: undefined,
+      ...startAfter(each.spec, recorded?.date, isFixed),
+    }));
+    const notices = [recorded?.notice, dated[0]!.notice, ...dated.map(describeHarvestTime)].flatMap(
+      (each) => each ?? [],
+    );
+    return { ...dated[0]!, tests: dated.map(racedTestOf), skippedScenarios: [], notices };
+  }
 
   const prepared = await prepare({});
   const names = scenariosOf(prepared);
@@ -114,6 +127,13 @@ export async function prepareRaces(
       `${prepared.spec.target} has no scenario${ordered.length > 0 ? ' without hold and inject' : ''}: add one to the config's workloads, name your tests with --test 'COMMAND', or a recording with --har FILE`,
     );
   return { ...all[0], tests: all.map(racedTestOf), skippedScenarios: ordered };
+}
+
+/** A harvest brings its own rows, so it shifts only the clocks of its own trials, and needs no new initial data. */
+function describeHarvestTime({ spec }: Prepared): string | undefined {
+  const { source } = spec.trial!;
+  if (source.kind !== 'harvest' || source.endedAtMs <= startMsOf(spec)) return undefined;
+  return `simulated time starts at ${formatInstant(source.endedAtMs)} for the harvested requests, because their suite ended then`;
 }
 
 async function withHarvest(prepared: Prepared, session: Session, selection?: TestSelection): Promise<Prepared> {

@@ -67,8 +67,8 @@ export async function races(input: RacesOptions): Promise<RaceResults> {
         emit,
       },
     );
-    const { supervised, yieldAt } = specOptions(spec);
-    const moved = { ...given, supervised, yieldAt };
+    const { supervised, yieldAt, startTime } = specOptions(spec);
+    const moved = { ...given, supervised, yieldAt, startTime };
     return await concludeSearch(
       found,
       {

@@ -36,7 +36,7 @@ async function searchOnce(
   const { emit, signal } = session;
   await emit({ type: 'start', spec });
   const notify = (message: string): void => void emit({ type: 'notice', message });
-  if (prepared.notice !== undefined) notify(prepared.notice);
+  for (const notice of prepared.notices ?? []) notify(notice);
   // A replay has other pairs than a search, and must not use up the change that the next search would start with.
   const orderFile = settings.only === undefined ? new OrderFile(options.store, spec.target, notify) : undefined;
   const orderState = orderFile?.read();

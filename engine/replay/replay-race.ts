@@ -38,6 +38,8 @@ export async function replayRace(
     runtime: runtime ?? options.runtime,
     supervised: (runtime ?? 'sim') === 'sim' ? options.supervised : undefined,
     yieldAt: (runtime ?? 'sim') === 'sim' ? options.yieldAt : undefined,
+    startTime: undefined,
+    storedStartTime: options.startTime,
     imageArchive: (runtime ?? 'sim') === 'sim' ? options.imageArchive : undefined,
     test,
     harvest,

@@ -105,10 +105,10 @@ async function runSeeds(session: Session, fields: object): Promise<RunsResults |
   });
   if (junit !== undefined) writeRunsJunit(junit, subject.spec, each, results);
   if (shard === undefined) return results;
-  // Only some shards may have needed these options.
+  // Only some shards may have needed these options, and each may have made its own certificates.
   const wholeSpec = withOptions(
     { ...subject.spec, seed: options.seed! },
-    { supervised: undefined, yieldAt: undefined },
+    { supervised: undefined, yieldAt: undefined, startTime: options.startTime },
   );
   const wholeTest = { spec: wholeSpec, runs: options.runs!, keepGoing };
   const shardResults = { ...results, shard: { ...readShard(shard), ...wholeTest, store: options.store, each } };

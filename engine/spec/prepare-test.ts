@@ -34,6 +34,7 @@ import { createSpec, type SpecOptions, textOptionsOf } from './create-spec.ts';
 import { mergeParts, type Parts, type Subject, splitParts } from './parts.ts';
 import { isJavaScript } from './program-spec.ts';
 import { withStack } from './stack-target.ts';
+import { chooseStart } from './start-time/start-time.ts';
 import { withImages } from './test-images.ts';
 
 /** Races in a single server, or in a stack with one replica, need more than two clients. */
@@ -68,6 +69,8 @@ interface TestInput extends Parts, SpecFields {
   readonly args?: readonly string[] | undefined;
   /** Loads the default config file even if the test names only built-in parts, because it may redefine some. */
   readonly loadsDefaultConfig?: boolean;
+  /** The start time in a finding's file. */
+  readonly storedStartTime?: string | undefined;
 }
 
 export interface PreparedTest<Command extends TestCommand> extends Subject {
@@ -104,6 +107,7 @@ export async function prepareTest<Command extends TestCommand>(
     schedule,
     options: texts,
     loadsDefaultConfig,
+    storedStartTime,
     ...rest
   } = input as TestInput;
   const { names, byValue = splitParts(definitions).byValue } = splitParts({ target, workload, nemesis });
@@ -120,7 +124,8 @@ export async function prepareTest<Command extends TestCommand>(
   const variant = variantFor(bin);
   const fields = readOptions(variant, { ...rest, ...parts, bin, schedule: path }, ['target', 'options', 'args']);
   const fromText = readTextOptions(texts ?? {}, bin === undefined && isCustomWorkload(parts.workload));
-  const given = withCommandWorkload({ ...file?.options, ...fromText.known, ...fields } as GivenOptions<'test'>);
+  const { startTime: stored = storedStartTime, ...ofFile }: GivenOptions<'test'> = file?.options ?? {};
+  const given = withCommandWorkload({ ...ofFile, ...fromText.known, ...fields } as GivenOptions<'test'>);
   const loadDefaults = command === 'races' && withDefaults('test', {});
   const options = { ...loadDefaults, ...withDefaults(variant as 'test', given), ...overrides } as SpecOptions;
   // The `forMs` of a search limits that search, not a range of seeds.
@@ -192,15 +197,26 @@ export async function prepareTest<Command extends TestCommand>(
   for (const to of test.versions ?? []) checkProgramDir(test.system, withVersion(test, to).spec);
   const completed = await withImages(registry, test.spec, 'fresh', options.quiet ? () => {} : undefined);
   if (command === 'races') checkHasData(completed.targets.get(spec.target));
+  const undated = completed === registry ? test : resolveTest(spec, completed);
+  const start = await chooseStart(undated, { given: given.startTime, stored, usesProject: isCustom });
+  if (start.notice !== undefined && !options.quiet) noteOnce(start.notice);
   return {
-    spec: test.spec,
-    test: completed === registry ? test : resolveTest(spec, completed),
+    spec: start.spec,
+    test: { ...undated, spec: start.spec },
     registry: completed,
     isLocal: byValue !== undefined,
     given,
     options,
     seeds,
   } as PreparedTest<Command>;
+}
+
+const shownNotices = new Set<string>();
+
+/** A command may prepare several tests of one target. */
+function noteOnce(notice: string): void {
+  if (!shownNotices.has(notice)) process.stderr.write(`${notice}\n`);
+  shownNotices.add(notice);
 }
 
 function checkHasData(system: RegisteredSystem | undefined): void {

@@ -18,7 +18,10 @@ const seedOffsets = { main: 0, other: 1, confirming: 2, third: 2 };
 export const confirms = (boot: Boot): boolean => boot === 'confirming' || boot === 'third';
 
 /** The clocks of `other` differ in their minutes and seconds. Webhooks commonly refuse a signature that is five minutes off. */
-const clockShiftMs = 197_300;
+const defaultClockShiftMs = 197_300;
+
+/** The shift for a test with a deadline that the default one would pass. */
+export const smallClockShiftMs = 1300;
 
 /** A whole trial is one step of a scenario, and may skip several days. */
 const trialMsMax = 7 * 86_400_000;
@@ -33,12 +36,16 @@ export class Boots {
   readonly otherLoadsStackTags: boolean;
   /** Whether runs that share a boot have Node.js programs under the supervisor. They have checkpoints there, but fewer source lines. */
   isSupervised = false;
+  /** Whether the first recording has any request. */
+  hasRequests = false;
+  readonly #clockShiftMs: number;
   /** Whether the application has a Node.js program that does not need the supervisor. */
   #hasPlainNodejs = false;
   /** The time for which the application runs before the test, so that the jobs of its start do not fall into experiments. */
   #warmUpMs: number | undefined;
 
-  constructor(otherLoadsStackTags: boolean) {
+  constructor(otherLoadsStackTags: boolean, clockShiftMs = defaultClockShiftMs) {
+    this.#clockShiftMs = clockShiftMs;
     this.otherLoadsStackTags = otherLoadsStackTags;
   }
 
@@ -51,6 +58,7 @@ export class Boots {
   learnFrom({ cost, trial }: Results): void {
     this.isSupervised = supervisesTrials(cost);
     this.#hasPlainNodejs = Object.keys(cost?.nodejsStarts ?? {}).length > 0;
+    this.hasRequests = Boolean(trial?.recording?.requests.length);
     const idle = trial?.recording?.idle;
     if (idle?.hasDelayedStart) this.#warmUpMs = idle.background.watchedMs;
   }
@@ -62,7 +70,7 @@ export class Boots {
       source: base.trial!.source,
       testSeed: base.seed,
       ...(origin === 'other'
-        ? { loadsStackTags: this.otherLoadsStackTags, clockShiftMs }
+        ? { loadsStackTags: this.otherLoadsStackTags, clockShiftMs: this.#clockShiftMs }
         : { loadsStackTags: hasStackTags }),
       ...fields,
     };

@@ -194,6 +194,15 @@ describe('confirmations', () => {
     },
   );
 
+  test('a request whose deadline the shifted clocks would pass is still raced', async () => {
+    function* expire() {
+      yield* read('offers');
+      return reply(410);
+    }
+    const deposit = depositExcept(({ clockShiftMs }) => clockShiftMs > 120_000, expire);
+    expect(outcomeOf(await search({ requests: [deposit] }))).toBe(lostUpdate);
+  });
+
   test.for([
     [401, lostUpdate],
     [409, 'passed'],

@@ -47,7 +47,7 @@ export interface RecordedTest {
   readonly problem?: string | undefined;
 }
 
-/** The simulator prepares seed data with its clocks set back by an hour. */
+/** The times in seed data precede the test by the preparation and the boot, and in real time by the age of the cache. */
 const seedAgeMsMax = 75 * 60_000;
 
 const failureLengthMax = 300;
@@ -128,19 +128,25 @@ function failsOnlyAtFirst(first: Recording, second: Recording): boolean {
 /**
  * Resolves with a message for the user if the test cannot be used. The code for source lines needs variables such as PYTHONPATH,
  * and an application may work only if it can set those itself. After a sign of that, the test is recorded again without the code.
+ * If that does not help, the shifted clocks of the first recording may have passed a deadline, so it is recorded with a small shift.
  */
 export async function recordTest(trials: Trials, ignored: readonly string[]): Promise<RecordedTest | string> {
   const fallback = trials.withLateStackTags();
   if (fallback === undefined) return recordWith(trials, ignored);
   try {
     const test = await recordWith(trials, ignored);
-    if (typeof test !== 'string' && !test.hasFailedOnlyAtFirst) return test;
+    if (isConsistent(test)) return test;
   } catch (error) {
     // The whole command starts again after these.
     if (error instanceof SupervisorNeeded || error instanceof ProgramHung) throw error;
   }
-  return recordWith(fallback, ignored);
+  const test = await recordWith(fallback, ignored);
+  const earlier = isConsistent(test) ? undefined : fallback.withSmallClockShift();
+  const repeated = earlier && (await recordWith(earlier, ignored));
+  return repeated !== undefined && isConsistent(repeated) ? repeated : test;
 }
+
+const isConsistent = (test: RecordedTest | string): boolean => typeof test !== 'string' && !test.hasFailedOnlyAtFirst;
 
 async function recordWith(trials: Trials, ignored: readonly string[]): Promise<RecordedTest | string> {
   const isCommand = trials.source.kind === 'command';

@@ -9,7 +9,7 @@ import type { Results } from '../../harness/results/results.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
-import { type Boot, Boots, confirms } from './boots.ts';
+import { type Boot, Boots, confirms, smallClockShiftMs } from './boots.ts';
 import { type CheckedReport, reportOf, type Violations } from './checked-report.ts';
 import { namesAllSenders } from './known-senders.ts';
 
@@ -94,6 +94,13 @@ export class Trials {
   /** Returns new trials of the same test, in which only confirmations get the code for source lines, unless that is already so. */
   withLateStackTags(): Trials | undefined {
     return this.#boots.otherLoadsStackTags ? new Trials(this.test, this.#runSpec, new Boots(false)) : undefined;
+  }
+
+  /** Returns new trials whose boots have nearly the same clocks, unless the test has failed before any request. */
+  withSmallClockShift(): Trials | undefined {
+    return this.#boots.hasRequests
+      ? new Trials(this.test, this.#runSpec, new Boots(false, smallClockShiftMs))
+      : undefined;
   }
 
   /** Uses the boot of the experiments. A Node.js program that does not work under the supervisor goes without it. */

@@ -409,7 +409,7 @@ const releaseOptions = [flagOf('programDir'), flagOf('image'), flagOf('dockerfil
 const scenarioOptions = [flagOf('faultsUntil'), flagOf('failOnError'), flagOf('test')];
 
 /** Without these options, the simulator could not run the programs. */
-const simulatorOptions = [flagOf('supervised'), flagOf('yieldAt')];
+const simulatorOptions = [flagOf('supervised'), flagOf('yieldAt'), flagOf('startTime')];
 
 const withoutOptions = (
   spec: TestSpec,

@@ -53,6 +53,7 @@ export const specOptionTypes = {
   bootSupervised: types.flag,
   supervised: types.flag,
   yieldAt: types.codeAddresses,
+  startTime: types.instant,
   warmUpMs: types.duration(3600),
   coldStart: types.flag,
   paranoid: types.flag,

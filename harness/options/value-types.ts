@@ -106,6 +106,24 @@ export const duration = (secondsMax: number): ValueType<number> => ({
   format: (value) => (typeof value === 'number' ? String(value / 1000) : undefined),
 });
 
+/** The certificates of `--tls` are valid in these years. */
+export const isSupportedInstant = (timeMs: number): boolean =>
+  timeMs >= Date.UTC(2001, 0) && timeMs < Date.UTC(2099, 0);
+
+/** Rounds up to whole seconds, and leaves out the time at midnight. */
+export const formatInstant = (timeMs: number): string =>
+  new Date(1000 * Math.ceil(timeMs / 1000)).toISOString().replace('.000', '').replace('T00:00:00Z', '');
+
+/** A date in ISO 8601. A time needs its zone, so that it means the same on every machine. */
+export const instant: ValueType<string> = {
+  ...text,
+  parse(input, label) {
+    const [, day = ''] = /^(\d{4}-\d\d-\d\d)(?:T\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d))?$/.exec(input) ?? [];
+    const isValid = isSupportedInstant(Date.parse(input)) && new Date(day).toJSON()?.startsWith(day);
+    return isValid ? input : refuse(label, 'a date from 2001 to 2098, such as 2026-03-31 or 2026-03-31T09:30Z', input);
+  },
+};
+
 /** Times separated by commas, each written like a `duration`. */
 export const times: StructuredType<readonly number[]> = {
   ...text,

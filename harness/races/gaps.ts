@@ -28,6 +28,10 @@ export const gapKinds = {
     reason: 'requests of a HAR file did not get their recorded status',
     remedy: 'Record from the log-in on, with the data that the target starts with, as ftest record does.',
   },
+  'lost-write': {
+    reason: 'writes of a recorded visit could not be repeated, so their races are unknown',
+    remedy: 'Record the visit with ftest record. To pass without them, set --min-tested.',
+  },
   'other-origins': {
     reason: 'the HAR file also has writing requests to these origins, which were not sent',
     remedy: 'If one of them is the application, name it with --har-origin.',
@@ -269,6 +273,7 @@ const warningCodes: readonly GapCode[] = [
   'not-harvested',
   'not-replayed',
   'recorded-status',
+  'lost-write',
   'replies-unconfirmed',
   'untested-jobs',
   'cron-failed',

@@ -4,6 +4,7 @@ import type { Validity } from '../../checkers/checker.ts';
 import type { RaceKind } from '../../checkers/serial/outcome.ts';
 import { plural } from '../../history/display.ts';
 import { maskOutput } from '../secrets/secrets.ts';
+import { abridged, type RaceGap } from './gaps.ts';
 import { withoutAction } from './names.ts';
 import type { RaceCounts, RaceFinding, RaceIdentity, RacePair, RaceSearchResults } from './results.ts';
 
@@ -93,6 +94,8 @@ type Extent = Pick<RaceResults, 'counts' | 'problems' | 'interrupted' | 'hasExpl
 const hasOnlyStageLimit = ({ gaps = [] }: Extent): boolean =>
   gaps.some(({ code }) => code === 'stage-limit') && !gaps.some(({ code }) => code === 'time-limit');
 
+const lostWritesOf = ({ gaps = [] }: Extent): RaceGap | undefined => gaps.find(({ code }) => code === 'lost-write');
+
 const describeShare = ({ pairs, pairsTested }: RaceCounts): string =>
   `the search tested only ${pairsTested} of ${plural(pairs, 'pair')} (${Math.floor((100 * pairsTested) / pairs)}%)`;
 
@@ -121,6 +124,8 @@ export function whyInconclusive(extent: Extent): string | undefined {
   const { counts, problems, interrupted } = extent;
   if (interrupted) return 'the search was interrupted';
   if (problems.length > 0) return problems[0]!.split('\n', 1)[0]!.replace(/[.:]$/, '');
+  const lost = extent.minTested === undefined ? lostWritesOf(extent) : undefined;
+  if (lost !== undefined) return `${lost.reason}: ${abridged(lost.subjects, 3)}`;
   if (counts.pairsTested > 0) return whyTooFew(extent);
   if (hasOnlyStageLimit(extent)) return 'no pair was tested within the stage limit: raise --stages';
   return counts.pairsLeftOut > 0 ? 'the time limit was reached before any pair was tested' : 'no pair could be tested';
@@ -136,7 +141,11 @@ export function verdictOfRaces(
   if (obstacle !== undefined) return { valid: 'unknown', reason: obstacle };
   const pairs = plural(counts.pairs, 'pair');
   const isPartial = counts.pairsTested < counts.pairs;
-  const caveats = [...(hasFailedTest(search) ? ['a test failed'] : []), ...(isPartial ? [describeShare(counts)] : [])];
+  const caveats = [
+    ...(hasFailedTest(search) ? ['a test failed'] : []),
+    ...(lostWritesOf(search) ? ['a recorded write was not repeated'] : []),
+    ...(isPartial ? [describeShare(counts)] : []),
+  ];
   const caveat = caveats.length === 0 ? '' : `, but ${caveats.join(' and ')}`;
   if (newlyAccepted > 0) return { valid: true, reason: `${found} accepted${caveat}` };
   if (findings.length > 0) return { valid: true, reason: `${found} in which only the replies differ${caveat}` };

@@ -527,6 +527,11 @@ export interface ContainerSystem extends ThirdPartySystem {
    * `roles`, the target's own nodes get the role `app`, and there are two by default.
    */
   readonly databases?: Readonly<Record<string, Database>>;
+  /**
+   * The start of simulated time, such as `2026-03-31` or `2026-03-31T09:30Z`. A newer certificate or recording moves it, and
+   * `--start-time` overrides it. Default: `2026-01-01`.
+   */
+  readonly startTime?: string;
   /** The replacements for outside services, by host name, such as `api.stripe.com`. They need the simulator. */
   readonly standIns?: Readonly<Record<string, StandIn>>;
   /** The ports that clients connect to, the main port first. They are published on 127.0.0.1. */

@@ -7,7 +7,7 @@ import { balanceOf, firstFlagSet, specOptions } from '../options/spec-options.ts
 import { type Defined, targetWithBothNames } from '../spec/former-names.ts';
 import { SpecError, type TestSpec } from '../spec/spec.ts';
 import type { ContainerSystem, ThirdPartySystem } from './container-system.ts';
-import { checkCommonFields, checkFields, defaultsFor, thirdPartyFields } from './validate-target.ts';
+import { checkCommonFields, checkFields, checkStartTime, defaultsFor, thirdPartyFields } from './validate-target.ts';
 
 /** Selects a Compose stack, and the services that clients call. */
 export interface StackSettings {
@@ -33,7 +33,7 @@ export interface StackSettings {
 export interface StackDefinition
   extends StackSettings,
     Partial<Omit<ThirdPartySystem, 'name'>>,
-    Pick<ContainerSystem, 'standIns' | 'webhooks' | 'notifications' | 'isRefusal'> {
+    Pick<ContainerSystem, 'standIns' | 'startTime' | 'webhooks' | 'notifications' | 'isRefusal'> {
   /** The target's name. */
   readonly name: string;
 }
@@ -55,6 +55,7 @@ const stackFields: Fields<StackDefinition> = {
   quorums: true,
   allowNetwork: true,
   standIns: true,
+  startTime: true,
   webhooks: true,
   notifications: true,
   isRefusal: true,
@@ -87,6 +88,7 @@ export function completeStack(definition: StackDefinition): Defined<ContainerSys
     stack,
   };
   if (services.length > 0) checkCommonFields({ ...system, services });
+  checkStartTime(system);
   return system;
 }
 

@@ -66,8 +66,10 @@ export const targetNames: Readonly<Record<Kind, string>> = { service: 'my-servic
 export function contentOf(name: FileName, system: UserSystem | { readonly kind: 'app' }, hasLockFile: boolean): string {
   const text = readFileSync(new URL(`../../templates/${system.kind}/${name}`, import.meta.url), 'utf8');
   if (name === '.github/workflows/ftest.yml') return hasLockFile ? text : text.replace('npm ci', 'npm install');
-  if (name !== 'ftest.config.ts' || system.kind !== 'service') return text;
-  return withConstant(withConstant(text, 'port', String(system.port)), 'command', quoted(system.command));
+  if (name !== 'ftest.config.ts') return text;
+  const dated = text.replace(/(?<=startTime: ')[^']+/, new Date().toISOString().slice(0, 10));
+  if (system.kind !== 'service') return dated;
+  return withConstant(withConstant(dated, 'port', String(system.port)), 'command', quoted(system.command));
 }
 
 export function withConstant(text: string, name: string, value: string): string {

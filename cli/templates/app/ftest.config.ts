@@ -19,6 +19,8 @@ function environmentOf(urls: Record<string, string>, ownPort = port) {
 export const myApp = defineTarget({
   name: 'my-app',
   defaultWorkload: 'my-rule',
+  // Simulated time starts on this day in every run.
+  startTime: '2026-01-01',
   databases: {
     db: { kind: 'postgres' },
   },

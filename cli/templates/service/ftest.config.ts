@@ -19,6 +19,8 @@ function requestOf({ f, value }: ServiceOp) {
 export const myService = defineTarget({
   name: 'my-service',
   defaultWorkload: 'register',
+  // Simulated time starts on this day in every run.
+  startTime: '2026-01-01',
   // Edit: the number of nodes.
   sizes: [3],
   clientPorts: [port],

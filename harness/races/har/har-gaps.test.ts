@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
 import { Gaps } from '../gaps.ts';
 import { expectGap, expectNoGap } from '../testing/expect-gap.ts';
+import { verdictOfRaces } from '../verdict.ts';
 import { HarReplay } from './har-replay.ts';
 import { readHar } from './read-har.ts';
-import { entry, harText } from './testing/entries.ts';
+import { entry, harText, json } from './testing/entries.ts';
 
 /** Replays the entries against a mock that answers each request with 200. */
 async function replay(...entries) {
@@ -23,8 +24,18 @@ test('another status is a gap, and a failure if more than half of the writes hav
   const created = entry('POST /orders', {}, { status: 201 });
   const half = await replay(created, entry('POST /carts'));
   expectGap('recorded-status', half, 'POST /orders got 200 instead of 201');
+  expectGap('lost-write', half, 'POST /orders');
   expect(half.failure).toBeUndefined();
   expect((await replay(created, created, entry('POST /carts'))).failure).toContain('2 of its 3');
+});
+
+test('a redirected write that the file lacks makes a search unknown, unless the team has its own floor', async () => {
+  const landing = entry('GET /done', { body: 'a=1' });
+  const lost = await replay(entry('POST /login'), landing);
+  expectGap('lost-write', lost, 'the POST before GET /done');
+  const search = { ...lost, counts: { pairs: 1, pairsTested: 1 }, problems: [], findings: [], accepted: [] };
+  expect([verdictOfRaces(search).valid, verdictOfRaces({ ...search, minTested: 0 }).valid]).toEqual(['unknown', true]);
+  expectNoGap('lost-write', await replay(entry('GET /search', json({ a: 1 }))));
 });
 
 test("a reply from the browser's cache counts as 200", async () => {

@@ -148,7 +148,7 @@ describe('a request that behaves differently', () => {
       ['POST /orders/7', sending('a=1'), redirect('/orders/7'), redirect('/users/sign_in')],
     ]);
     const subjects = ['POST /orders/:id was redirected to /sign_in instead of /orders'];
-    expect(gaps).toMatchObject([{ code: 'recorded-status', subjects }]);
+    expect(gaps).toMatchObject([{ code: 'recorded-status', subjects }, { code: 'lost-write' }]);
     expect(failure).toBeUndefined();
   });
 

@@ -62,11 +62,16 @@ export class HarReplay {
       if (this.#target.stopped.aborted) return undefined;
       this.#learn(step, response);
     }
-    const { streams, otherOrigins } = this.#selection;
+    const { streams, otherOrigins, afterLostWrites } = this.#selection;
     gaps.add('other-origins', otherOrigins);
     gaps.add(
       'stream',
       streams.map((entry) => requestNameOf(this.#recordedRequestOf(entry))),
+    );
+    gaps.add(
+      'lost-write',
+      afterLostWrites.map((entry) => `the POST before ${requestNameOf(this.#recordedRequestOf(entry))}`),
+      `${this.#source.file} lacks a redirected POST, which ftest record would keep`,
     );
     return this.#reportMismatches(gaps);
   }
@@ -118,6 +123,10 @@ export class HarReplay {
     const cause = explainMismatch(this.#steps, first.step, first.status, this.#har.isFromChrome);
     const reason = `requests of ${this.#source.file} did not get their recorded status`;
     gaps.add('recorded-status', mismatches.map(describeMismatch), cause ? `${cause}, and ${reason}` : reason);
+    gaps.add(
+      'lost-write',
+      failedWrites.map(({ step }) => requestNameOf(step.request)),
+    );
     const writes = this.#steps.filter(isWrite).length;
     if (2 * failedWrites.length <= writes) return undefined;
     return [

@@ -17,6 +17,10 @@ export class HarValue {
     return this.#value === undefined || this.#value === null;
   }
 
+  get isTrue(): boolean {
+    return this.#value === true;
+  }
+
   /** Throws a BadInput. `problem` is a predicate, such as `is missing`. */
   refuse(problem: string): never {
     throw BadInput.invalidValue(`${this.#file}: ${this.#place} ${problem}`);

@@ -24,7 +24,10 @@ function destinationOf(response: HttpResponse): string | undefined {
 
 /** Returns a predicate such as `got 403 instead of 201`, or undefined if the response is like the recorded one. */
 export function differenceOf(recorded: HttpResponse, response: HttpResponse | undefined): string | undefined {
-  if (recorded.status === 0) return undefined;
+  if (recorded.status === 0)
+    return response !== undefined && response.status >= 400
+      ? `got ${response.status}, and has no recorded reply`
+      : undefined;
   // A replay has no cache, so it gets the content again.
   const expected = recorded.status === 304 ? 200 : recorded.status;
   if (response?.status !== expected) return `got ${response?.status ?? 'no reply'} instead of ${expected}`;

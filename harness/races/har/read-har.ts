@@ -3,7 +3,9 @@
 import { BadInput } from '../../diagnostics/bad-input.ts';
 import { type HttpMessage, type HttpResponse, headerOf } from '../http-messages.ts';
 import { bytesOf, type ReadAttachment, requestBodyOf, storedBodyOf } from './bodies.ts';
+import { setCookiesOf } from './cookies.ts';
 import { HarValue } from './har-value.ts';
+import { withoutWorkerCopies, withRedirectedWrites } from './repairs.ts';
 
 export interface HarEntry {
   readonly url: URL;
@@ -21,11 +23,20 @@ export interface HarEntry {
   readonly durationMs: number;
   /** The role that got the request, if `ftest record` wrote the file. */
   readonly role: string | undefined;
+  /** Set if the file says that a service worker has sent or answered the request. */
+  readonly serviceWorker?: 'sent' | 'answered' | undefined;
+  /** Set if a write that the file lacks was redirected to this request. */
+  readonly followsLostWrite?: boolean;
 }
 
 export interface Har {
   readonly isFromChrome: boolean;
   readonly entries: readonly HarEntry[];
+}
+
+interface Exporter {
+  readonly isFromChrome: boolean;
+  readonly isFromWebKit: boolean;
 }
 
 type Headers = HttpMessage['headers'];
@@ -68,20 +79,39 @@ function requestOf(request: HarValue, isFromChrome: boolean, readAttachment: Rea
   return { headers: withFallbacks(kept, fallbacks), body };
 }
 
-function responseHeadersOf(response: HarValue): Headers {
-  return withFallbacks(headersOf(response), [
-    ['content-type', response.field('content').field('mimeType').optionalText() ?? ''],
-    ['location', response.field('redirectURL').optionalText() ?? ''],
-    ...cookiesOf(response).map((cookie) => ['set-cookie', cookie] as const),
-  ]);
+/** Safari joins cookies with commas. The comma in a date is not followed by a name, but that in a value may be. */
+function splitCookies(header: string, isCookieName: (name: string) => boolean): readonly string[] {
+  return header.replace(/, ?(?=([^\s=;,]+)=)/g, (comma, name) => (isCookieName(name) ? '\n' : comma)).split('\n');
 }
 
-function entryOf(entry: HarValue, isFromChrome: boolean, readAttachment: ReadAttachment): HarEntry {
+function responseHeadersOf(response: HarValue, { isFromWebKit }: Exporter): Headers {
+  const listed = cookiesOf(response);
+  const headers = headersOf(response).flatMap(([name, value]) => {
+    const isCookieName = (each: string): boolean =>
+      listed.some((cookie) => cookie.startsWith(`${each}=`)) || (isFromWebKit && value.includes(`, ${each}=`));
+    const values = /^set-cookie$/i.test(name) ? splitCookies(value, isCookieName) : [value];
+    return values.map((each) => [name, each] as const);
+  });
+  const inHeaders = setCookiesOf({ headers, body: '' });
+  const onlyListed = listed.filter((cookie) => !inHeaders.has(cookie.split('=', 1)[0]!));
+  const fallbacks: Headers = [
+    ['content-type', response.field('content').field('mimeType').optionalText() ?? ''],
+    ['location', response.field('redirectURL').optionalText() ?? ''],
+  ];
+  return [...withFallbacks(headers, fallbacks), ...onlyListed.map((cookie) => ['set-cookie', cookie] as const)];
+}
+
+function serviceWorkerOf(entry: HarValue): HarEntry['serviceWorker'] {
+  if (!entry.field('_serviceWorkerRef').isAbsent) return 'sent';
+  return entry.field('response').field('_fetchedViaServiceWorker').isTrue ? 'answered' : undefined;
+}
+
+function entryOf(entry: HarValue, exporter: Exporter, readAttachment: ReadAttachment): HarEntry {
   const [given, response] = [entry.field('request'), entry.field('response')];
   const [url, method] = [given.field('url'), given.field('method')];
   if (!URL.canParse(url.text())) url.refuse('is not an absolute URL');
   if (!token.test(method.text())) method.refuse('is not an HTTP method');
-  const request = requestOf(given, isFromChrome, readAttachment);
+  const request = requestOf(given, exporter.isFromChrome, readAttachment);
   const status = Math.max(0, response.field('status').optionalNumber() ?? 0);
   const content = response.field('content');
   const body = storedBodyOf(content, readAttachment) ?? '';
@@ -89,7 +119,7 @@ function entryOf(entry: HarValue, isFromChrome: boolean, readAttachment: ReadAtt
     url: new URL(url.text()),
     method: method.text().toUpperCase(),
     request,
-    response: { status, headers: responseHeadersOf(response), body },
+    response: { status, headers: responseHeadersOf(response, exporter), body },
     lacksRequestBody: request.body === '' && Number(headerOf(request, 'content-length')) > 0,
     lacksResponseBody:
       body === '' && status >= 200 && status < 300 && status !== 204 && content.field('size').optionalNumber() !== 0,
@@ -97,6 +127,7 @@ function entryOf(entry: HarValue, isFromChrome: boolean, readAttachment: ReadAtt
     startedAt: entry.field('startedDateTime').optionalText() ?? '',
     durationMs: entry.field('time').optionalNumber() ?? 0,
     role: entry.field('_role').optionalText(),
+    serviceWorker: serviceWorkerOf(entry),
   };
 }
 
@@ -133,7 +164,9 @@ function logOf(json: unknown, file: string): HarValue {
 /** Throws a BadInput that names the file and the place. */
 export function readHar(text: string, file: string, readAttachment: ReadAttachment = () => undefined): Har {
   const log = logOf(parse(text, file), file);
-  const isFromChrome = log.field('creator').field('name').optionalText() === 'WebInspector';
-  const entries = log.field('entries').items();
-  return { isFromChrome, entries: entries.map((entry) => entryOf(entry, isFromChrome, readAttachment)) };
+  const creator = log.field('creator').field('name').optionalText();
+  const [isFromChrome, isFromWebKit] = [creator === 'WebInspector', creator === 'WebKit Web Inspector'];
+  const items = log.field('entries').items();
+  const entries = items.map((entry) => entryOf(entry, { isFromChrome, isFromWebKit }, readAttachment));
+  return { isFromChrome, entries: withRedirectedWrites(withoutWorkerCopies(entries), isFromWebKit) };
 }

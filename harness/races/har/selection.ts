@@ -15,6 +15,8 @@ export interface Selection {
   readonly streams: readonly HarEntry[];
   /** The origins that are left out although they got a request that may write. */
   readonly otherOrigins: readonly string[];
+  /** The requests to which the application has redirected a write that the file lacks. */
+  readonly afterLostWrites: readonly HarEntry[];
 }
 
 const longPollMsMin = 15_000;
@@ -106,7 +108,10 @@ export function originsOf(all: readonly HarEntry[], file: string, named?: readon
 
 export function select(all: readonly HarEntry[], origins: Origins): Selection {
   const isOwn = (entry: HarEntry): boolean => Object.hasOwn(origins, originOf(entry));
+  const isFromOwnPage = ({ request }: HarEntry): boolean =>
+    Object.keys(origins).some((origin) => headerOf(request, 'referer')?.startsWith(`${origin}/`));
   return {
+    afterLostWrites: all.filter((entry) => entry.followsLostWrite && (isOwn(entry) || isFromOwnPage(entry))),
     entries: all.filter((entry) => isOwn(entry) && isSendable(entry)),
     streams: all.filter((entry) => isOwn(entry) && isStream(entry)),
     otherOrigins: [...new Set(all.filter((entry) => !isOwn(entry) && mayWrite(entry)).map(originOf))],

@@ -3,6 +3,7 @@
 import { Writable } from 'node:stream';
 import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Execution, Journal, Session } from '../../../harness/run/interfaces.ts';
+import { startMsOf } from '../../../harness/spec/start-time.ts';
 import { optimizeAsUsual, optimizeFor } from '../../../harness/support/optimizer.ts';
 import { LineSplitter } from '../../host/wire.ts';
 import { BootAgain } from '../linux/checkpoint/shared-boot.ts';
@@ -100,6 +101,7 @@ export async function simulateSession(
   };
   const main = async (world: World): Promise<Execution> => {
     if (session.test.spec.trial !== undefined) runAs(undefined, () => world.optimization.noteTrial());
+    world.wallClock.startMs = startMsOf(session.test.spec);
     kernels = world.stateOf(kernelsOf);
     kernels.yieldPoints = specOptions(session.test.spec).yieldAt;
     world.stateOf(transcriptOf).isKept = session.test.spec.trial?.experiment === undefined;

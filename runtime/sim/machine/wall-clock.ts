@@ -1,9 +1,10 @@
+import { defaultStartMs } from '../../../harness/spec/start-time.ts';
 import type { Incarnation } from './incarnation.ts';
 
 /** The origin of all wall clocks of a simulation. It must not change once a node has started. */
 export class WallClock {
   /** The start time of the run, at which the preparation of its initial data begins. */
-  startMs = Date.UTC(2026, 0, 1);
+  startMs = defaultStartMs;
   /** The duration of the longest preparation. */
   preparationMs = 0;
   /** A further delay, which does not affect the initial data. */

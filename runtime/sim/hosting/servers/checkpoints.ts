@@ -32,12 +32,13 @@ function keysOf({ test, journal }: Session, points: readonly TrialCheckpoint[]):
     tls,
     isSupervised(spec),
     specOptions(spec).yieldAt,
+    specOptions(spec).startTime,
     warmUpMs,
     needsDiskModel(test),
   ];
   const scenario = bootPrepare || bootRequests !== undefined ? [spec.workload, bootRequests, audit] : [];
   const harvest = spec.trial?.source.kind === 'harvest' && spec.trial.source.folder;
-  const trial = [spec.trial?.testSeed, harvest, spec.trial?.loadsStackTags === true];
+  const trial = [spec.trial?.testSeed, harvest, spec.trial?.loadsStackTags === true, spec.trial?.clockShiftMs];
   const first = [bootSeed, system, scenario, journal.programSteps !== undefined, trial];
   const ofTest = digestOf([spec.trial?.source, specOptions(spec).test]);
   const keys = [digestOf(first)];
