@@ -8,11 +8,11 @@ import { Recorder } from './recorder.ts';
 import type { TrialSetting } from './setting.ts';
 
 /** Performs a trial, as the scenario of an ordinary run. */
-export async function runTrial(cluster: Omit<TrialSetting, 'credentials' | 'queues'>): Promise<TrialReport> {
+export async function runTrial(cluster: Omit<TrialSetting, 'credentials' | 'data' | 'queues'>): Promise<TrialReport> {
   const { nodes, context, scope, trial } = cluster;
   const data = await DataWatch.open(nodes, context.signal);
   const queues = new QueueRecognizer(() => data.schemas, trial.experiment?.background.queues);
-  const setting = { ...cluster, credentials: new CredentialFinder(), queues };
+  const setting = { ...cluster, data, credentials: new CredentialFinder(), queues };
   scope.checkpoint?.();
   const run = trial.experiment ? new ExperimentRun(setting, trial.experiment, data) : new Recorder(setting, data);
   const report = await run.run();

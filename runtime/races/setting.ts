@@ -8,6 +8,7 @@ import type { NamedNode } from '../cluster/addresses.ts';
 import type { Holds } from '../holds/holds.ts';
 import type { StartClient } from '../os/start-client.ts';
 import type { ScenarioScope } from '../scenarios/scope.ts';
+import type { DataWatch } from './data/data-watch.ts';
 
 /** One run of a cron command. */
 export interface CronRun {
@@ -40,6 +41,7 @@ export interface TrialSetting {
   readonly startClient: StartClient;
   readonly cron: CronCommands;
   readonly queues: QueueRecognizer;
+  readonly data: Pick<DataWatch, 'noteStatement' | 'isReplica'>;
   /** Collects the credentials of this run, for the thread that prints the results. */
   readonly credentials: CredentialFinder;
 }

@@ -123,6 +123,11 @@ export class StatementWatch {
 
   #receive(gated: GatedRequest): void {
     const { from, to, text, connection, decoded } = gated;
+    // Replication is not the application's work.
+    if (this.#setting.data.isReplica(from)) {
+      this.#setting.holds.decide(gated, 'pass');
+      return;
+    }
     const role = this.roleOf(to) || to;
     const url = this.#setting.nodes.find(({ node }) => node === to)?.url;
     const protocol = protocolOfUrl(url) ?? 'http';
@@ -131,6 +136,7 @@ export class StatementWatch {
     const isUndeclared = protocol === 'http' && decoded?.protocol !== 'http';
     const describe = (): Statement => {
       const access = this.#reader.read(role, `${from} ${connection}`, isUndeclared ? { text } : gated);
+      this.#setting.data.noteStatement(gated, access);
       return {
         ...access,
         queue: this.#queueOf(gated, access),

@@ -3,9 +3,10 @@
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { connectMysql } from '../../../harness/sql/mysql-client.ts';
-import { connectPostgres } from '../../../harness/sql/postgres-client.ts';
+import { connectPostgres, usingPostgres } from '../../../harness/sql/postgres-client.ts';
 import { hasServer, installedMysql } from '../../../targets/real/databases/mysql/testing/target.ts';
 import { hasServers } from '../../../targets/real/databases/testing/target.ts';
+import { DataWatch } from './data-watch.ts';
 import { mysqlTypes, postgresTypes } from './testing/column-types.ts';
 import { changesDuring, useDatabase } from './testing/open-store.ts';
 
@@ -27,6 +28,18 @@ async function expectExactChanges(server, { create, change, remove }) {
   expect(changed.after).not.toEqual(changed.before);
   expect(await rowsOf(remove)).toEqual({ before: changed.after, after: [] });
   expect(await rowsOf(() => {})).toEqual({ before: [], after: [] });
+}
+
+/** Presents the server as two nodes. The second has a wrong password, like a replica without the variables of its primary. */
+function watchTwice({ url, signal }) {
+  const wrong = Object.assign(new URL(url), { username: 'nobody', password: 'wrong' }).href;
+  return DataWatch.open(
+    [
+      { node: 'db', superuserUrl: url },
+      { node: 'copy', superuserUrl: wrong },
+    ],
+    signal,
+  );
 }
 
 const postgres = {
@@ -105,6 +118,13 @@ for (const { database, canRun, types, connect, tables, counter, nextValue } of [
       await expectExact(1, 2);
     });
 
+    if (database.kind === 'mariadb')
+      test('the rows of a replica do not count', async () => {
+        await define(`CREATE TABLE t (v int); CHANGE MASTER TO MASTER_HOST = '127.0.0.1'`);
+        const data = await watchTwice(server);
+        expect(await changesDuring({ data }, () => sql('INSERT INTO t VALUES (1); RESET SLAVE ALL'))).toHaveLength(1);
+      });
+
     test('equal rows count separately', async () => {
       await define('CREATE TABLE t (v int); INSERT INTO t VALUES (1)');
       const row = { table: 't', after: { v: 1 } };
@@ -175,16 +195,33 @@ describe.runIf(hasServers)("PostgreSQL's other data", () => {
 
   test('is named', async () => {
     const sql = await postgres.connect(server);
-    await sql('CREATE DATABASE reports');
     await sql(`CREATE MATERIALIZED VIEW totals AS SELECT 1; SELECT lo_create(0); CREATE TEMPORARY SEQUENCE scratch;
       CREATE FOREIGN DATA WRAPPER w; CREATE SERVER s FOREIGN DATA WRAPPER w; CREATE FOREIGN TABLE remote () SERVER s`);
     expect((await server.data.omitted()).map(({ name, reason }) => `${name} ${reason}`)).toEqual([
       'remote foreign-table',
       'pg_largeobject large-objects',
       'totals materialized-view',
-      'reports other-database',
     ]);
     expect(await server.data.readSequences()).toEqual({ db: {} });
+  });
+
+  test('includes no other database, even a new one, until a statement needs that for itself', async () => {
+    const sql = await postgres.connect(server);
+    const inShop = (text) => usingPostgres(new URL('/shop', server.url).href, (client) => client.query(text));
+    const create = 'CREATE TABLE seats (id serial PRIMARY KEY)';
+    const insert = 'INSERT INTO seats DEFAULT VALUES';
+    const first = await changesDuring(server, () =>
+      sql('CREATE DATABASE shop').then(() => inShop(`${create}; ${insert}`)),
+    );
+    expect(first).toEqual([{ table: 'seats', key: '[1]', after: { id: 1 } }]);
+    await server.data.advanceSequences({ db: { 'shop.public.seats_id_seq': '6' } });
+    const second = await changesDuring(server, () => sql(`${create}; ${insert}`).then(() => inShop(insert)));
+    expect(second.map(({ after }) => after)).toEqual([{ id: 1 }, { id: 7, '(database)': 'shop' }]);
+
+    const text = 'CREATE DATABASE copy TEMPLATE "shop"';
+    server.data.noteStatement({ to: 'db', text }, { writes: [] });
+    await sql(text);
+    expect(await server.data.omitted()).toContainEqual({ node: 'db', name: 'shop', reason: 'other-database' });
   });
 });
 
@@ -233,6 +270,17 @@ describe.runIf(hasServers)('the store of redis', () => {
     expect(await changesOf('RPOPLPUSH list list')).toMatchObject([
       { before: { order: ['a', 'a', 'b'] }, after: { order: ['b', 'a', 'a'] } },
     ]);
+  });
+
+  test('a server counts unless it says that it is a replica, and a write to a replica is named', async () => {
+    const countIn = async (data) => (await changesDuring({ data }, () => send('INCR n'))).length;
+    expect(await countIn(await watchTwice(server))).toBe(2);
+    await send(`REPLICAOF 127.0.0.1 ${new URL(server.url).port}`);
+    const data = await watchTwice(server);
+    await send('REPLICAOF NO ONE');
+    expect(await countIn(data)).toBe(1);
+    data.noteStatement({ to: 'copy', text: 'INCR n' }, { writes: ['copy n'] });
+    expect(await data.omitted()).toMatchObject([{ name: 'copy', reason: 'written-replica' }]);
   });
 
   test('the expiry of a key is not a change', async () => {

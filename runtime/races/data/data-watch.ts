@@ -4,36 +4,61 @@ import { setMaxListeners } from 'node:events';
 import type { Change } from '../../../checkers/serial/outcome.ts';
 import type { TableColumns } from '../../../harness/races/queues.ts';
 import type { SequenceValues } from '../../../harness/races/trial.ts';
+import type { Footprint } from '../../../harness/statements/footprint.ts';
 import type { DatabaseProtocol } from '../../../harness/systems/database-protocol.ts';
 import { protocolOfUrl } from '../../../harness/systems/databases.ts';
 import type { NamedNode } from '../../cluster/addresses.ts';
+import type { GatedRequest } from '../../holds/gates.ts';
 import { MysqlStore } from './mysql.ts';
-import { PostgresStore } from './postgres.ts';
+import { PostgresServer } from './postgres-server.ts';
 import { RedisStore } from './redis.ts';
+import { type DatabaseServer, replicasAmong } from './replicas.ts';
 import { StandInStore } from './stand-in.ts';
 import type { OmittedData, Store, WriteBarrier } from './store.ts';
 
 const openers: Readonly<Record<DatabaseProtocol, (url: string, signal: AbortSignal, name: string) => Promise<Store>>> =
   {
-    postgres: PostgresStore.open,
+    postgres: PostgresServer.open,
     mysql: MysqlStore.open,
     redis: async (url, _, name) => new RedisStore(name, url),
   };
 
+function serverOf({ node, superuserUrl: url }: NamedNode): DatabaseServer | undefined {
+  const protocol = protocolOfUrl(url);
+  return url === undefined || protocol === undefined ? undefined : { node, protocol, url };
+}
+
 export class DataWatch {
   readonly #stores = new Map<string, Store>();
+  readonly #replicas: ReadonlySet<string>;
+  readonly #writtenReplicas = new Set<string>();
 
   static async open(nodes: readonly NamedNode[], signal: AbortSignal): Promise<DataWatch> {
     // Each session listens, and a barrier may have one for each table.
     setMaxListeners(Infinity, signal);
-    const watch = new DataWatch();
-    for (const { node, role = node, superuserUrl: url, standIn } of nodes) {
+    const servers = nodes.flatMap((each) => serverOf(each) ?? []);
+    const watch = new DataWatch(await replicasAmong(servers, signal));
+    for (const { node, role = node, standIn } of nodes) {
       if (standIn !== undefined) watch.#stores.set(node, new StandInStore(role, standIn));
-      const protocol = protocolOfUrl(url);
-      if (url !== undefined && protocol !== undefined)
-        watch.#stores.set(node, await openers[protocol](url, signal, role));
+      const server = servers.find((each) => each.node === node);
+      if (server !== undefined && !watch.#replicas.has(node))
+        watch.#stores.set(node, await openers[server.protocol](server.url, signal, role));
     }
     return watch;
+  }
+
+  private constructor(replicas: ReadonlySet<string>) {
+    this.#replicas = replicas;
+  }
+
+  /** Called before a statement of the application or the test is delivered. */
+  noteStatement({ to, text }: GatedRequest, { writes, isOpaque }: Footprint): void {
+    this.#stores.get(to)?.makeWayFor?.(text);
+    if (this.#replicas.has(to) && writes.length > 0 && !isOpaque) this.#writtenReplicas.add(to);
+  }
+
+  isReplica(node: string): boolean {
+    return this.#replicas.has(node);
   }
 
   get idColumns(): Store['idColumns'] {
@@ -56,7 +81,12 @@ export class DataWatch {
     const lists = [...this.#stores].map(async ([node, store]) =>
       ((await store.omitted?.()) ?? []).map((data) => ({ node, ...data })),
     );
-    return (await Promise.all(lists)).flat();
+    const replicas = [...this.#writtenReplicas].map((node) => ({
+      node,
+      name: node,
+      reason: 'written-replica' as const,
+    }));
+    return [...(await Promise.all(lists)).flat(), ...replicas];
   }
 
   async mark(): Promise<void> {

@@ -43,11 +43,8 @@ const definitionsQuery = `SELECT proname AS name, 'on-use' AS runs,
     JOIN pg_class ON pg_class.oid = coalesce(tgrelid, adrelid, conrelid)
     WHERE refclassid = 'pg_proc'::regclass AND refobjid >= ${firstUserId}`;
 
-export class PostgresBarrier implements WriteBarrier {
-  readonly stopsAt = 'commit';
-  /** These fail on a table whose deferred triggers have yet to fire. */
-  readonly noticedBy =
-    /\b(?:truncate|(?:alter|drop)\s+(?:table|index)|create\s+(?:unique\s+)?index|reindex|cluster)\s/i;
+/** The part of the barrier in one database. */
+export class PostgresBarrier {
   readonly #query: Query;
   readonly #readTables: () => Promise<readonly Table[]>;
   #names: readonly string[] = [];
@@ -57,8 +54,8 @@ export class PostgresBarrier implements WriteBarrier {
     this.#readTables = readTables;
   }
 
-  async readCode(): Promise<StoredCode> {
-    return new StoredCode(await this.#query.prepared<Definition>(definitionsQuery));
+  readDefinitions(): Promise<readonly Definition[]> {
+    return this.#query.prepared(definitionsQuery);
   }
 
   async prepare(written: readonly WrittenTable[]): Promise<void> {
@@ -81,16 +78,58 @@ export class PostgresBarrier implements WriteBarrier {
     return this.#names.filter((_, number) => locks[number]?.isTaken);
   }
 
+  /** The count covers the whole server. */
   async waiters(): Promise<Waiters> {
-    const waits = await this.#query<{ classid: number; objid: number }>(
-      'SELECT classid, objid FROM pg_locks WHERE NOT granted',
+    const waits = await this.#query<{ classid: number; objid: number; isHere: boolean }>(
+      `SELECT classid, objid, database = (SELECT oid FROM pg_database WHERE datname = current_database()) AS "isHere"
+        FROM pg_locks WHERE NOT granted`,
     );
-    const tables = waits.filter(({ classid }) => classid === lockClass).map(({ objid }) => this.#names[objid]!);
+    const tables = waits
+      .filter(({ classid, isHere }) => isHere && classid === lockClass)
+      .map(({ objid }) => this.#names[objid]!);
     return { count: waits.length, tables };
   }
 
   async open(tables: readonly string[]): Promise<void> {
-    const numbers = tables.map((table) => this.#names.indexOf(table));
+    const numbers = tables.map((table) => this.#names.indexOf(table)).filter((number) => number >= 0);
     await this.#query(`SELECT pg_advisory_unlock(${lockClass}, number) FROM unnest($1::int[]) number`, [numbers]);
+  }
+}
+
+export class ServerBarrier implements WriteBarrier {
+  readonly stopsAt = 'commit';
+  /** These fail on a table whose deferred triggers have yet to fire. */
+  readonly noticedBy =
+    /\b(?:truncate|(?:alter|drop)\s+(?:table|index)|create\s+(?:unique\s+)?index|reindex|cluster)\s/i;
+  readonly #listParts: () => readonly PostgresBarrier[];
+
+  constructor(listParts: () => readonly PostgresBarrier[]) {
+    this.#listParts = listParts;
+  }
+
+  async readCode(): Promise<StoredCode> {
+    return new StoredCode((await this.#inAll((part) => part.readDefinitions())).flat());
+  }
+
+  async prepare(written: readonly WrittenTable[]): Promise<void> {
+    await this.#inAll((part) => part.prepare(written));
+  }
+
+  async close(): Promise<readonly string[]> {
+    return [...new Set((await this.#inAll((part) => part.close())).flat())];
+  }
+
+  async waiters(): Promise<Waiters> {
+    const all = await this.#inAll((part) => part.waiters());
+    // With the lowest count, every part has seen the statements that are counted.
+    return { count: Math.min(...all.map(({ count }) => count)), tables: all.flatMap(({ tables }) => tables) };
+  }
+
+  async open(tables: readonly string[]): Promise<void> {
+    await this.#inAll((part) => part.open(tables));
+  }
+
+  #inAll<Result>(work: (part: PostgresBarrier) => Promise<Result>): Promise<readonly Result[]> {
+    return Promise.all(this.#listParts().map(work));
   }
 }

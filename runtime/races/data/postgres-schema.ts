@@ -39,13 +39,29 @@ const idColumnsQuery = `SELECT ${nameOf('conrelid')} || '.' || attname AS place,
 
 const versionQuery = `SELECT sum(oid::int8 + relnamespace::int8 + hashname(relname)) AS version FROM ${userTables}`;
 
-// Every server has the database `postgres`, even if nothing uses it.
 const omittedQuery = `SELECT ${nameOf('oid')} AS name, CASE relkind WHEN 'm' THEN 'materialized-view' ELSE 'foreign-table' END AS reason
     FROM pg_class WHERE relkind IN ('m', 'f')
   UNION ALL SELECT 'pg_largeobject', 'large-objects' WHERE EXISTS (SELECT FROM pg_largeobject_metadata)
-  UNION ALL SELECT datname, 'other-database' FROM pg_database WHERE NOT datistemplate AND datname <> current_database()
-    AND (datname <> 'postgres' OR pg_stat_get_db_numbackends(oid) + pg_stat_get_db_tuples_inserted(oid) > 0)
   ORDER BY 2, 1`;
+
+export interface ListedDatabase {
+  readonly id: number;
+  readonly name: string;
+  readonly isInUse: boolean;
+  /** Includes the rows of the catalogs, and so changes when a table is created. */
+  readonly insertedRows: string;
+}
+
+const otherDatabasesQuery = `SELECT oid AS id, datname AS name, pg_stat_get_db_numbackends(oid) > 0 AS "isInUse",
+    pg_stat_get_db_tuples_inserted(oid)::text AS "insertedRows"
+  FROM pg_database WHERE NOT datistemplate AND datallowconn AND datname <> current_database() ORDER BY 3 DESC, 2`;
+
+/** Lists those that are in use first. */
+export const readOtherDatabases = (query: Query): Promise<readonly ListedDatabase[]> =>
+  query.prepared(otherDatabasesQuery);
+
+export const hasTables = async (query: Query): Promise<boolean> =>
+  (await query(`SELECT FROM ${userTables} LIMIT 1`)).length > 0;
 
 /** Resolves with `known` if that is still current. */
 export async function readSchema(query: Query, known: Schema | undefined): Promise<Schema> {

@@ -14,10 +14,12 @@ const sequencesQuery = `SELECT format('%I.%I', schemaname, sequencename) AS name
 
 export class PostgresSequences extends Counters {
   readonly #query: Query;
+  readonly #prefix: string;
 
-  constructor(query: Query) {
+  constructor(query: Query, prefix: string) {
     super();
     this.#query = query;
+    this.#prefix = prefix;
   }
 
   protected async list(): Promise<readonly Counter[]> {
@@ -29,13 +31,13 @@ export class PostgresSequences extends Counters {
     return sequences.map((sequence) => {
       const { name, last, step, limit } = sequence;
       const next = last === null ? BigInt(starts[unused.indexOf(sequence)]!.next) : BigInt(last) + BigInt(step);
-      return { name, next, step: BigInt(step), limit: BigInt(limit), isUsed: last !== null };
+      return { name: this.#prefix + name, next, step: BigInt(step), limit: BigInt(limit), isUsed: last !== null };
     });
   }
 
   protected async set(values: ReadonlyMap<Counter, bigint>): Promise<void> {
     await this.#query('SELECT setval(name, value) FROM unnest($1::text[], $2::int8[]) AS wanted (name, value)', [
-      [...values.keys()].map(({ name }) => name),
+      [...values.keys()].map(({ name }) => name.slice(this.#prefix.length)),
       [...values.values()].map(String),
     ]);
   }

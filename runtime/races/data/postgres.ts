@@ -1,5 +1,5 @@
 /**
- * Finds the changes in PostgreSQL without copying its data. One session keeps a snapshot, and later lists the row versions
+ * Finds the changes in one database of PostgreSQL without copying its data. One session keeps a snapshot, and later lists the row versions
  * that some transaction has deleted, replaced, or locked. Another lists the current ones.
  */
 
@@ -7,7 +7,14 @@ import { parseJson } from '../../../checkers/serial/exact-json.ts';
 import type { Change, Row } from '../../../checkers/serial/outcome.ts';
 import { connectPostgres } from '../../../harness/sql/postgres-client.ts';
 import { PostgresBarrier } from './postgres-barrier.ts';
-import { readOmitted, readSchema, type Schema, type Table } from './postgres-schema.ts';
+import {
+  type ListedDatabase,
+  readOmitted,
+  readOtherDatabases,
+  readSchema,
+  type Schema,
+  type Table,
+} from './postgres-schema.ts';
 import { PostgresSequences } from './postgres-sequences.ts';
 import { type Query, queryOf } from './postgres-session.ts';
 import type { OmittedData, Store } from './store.ts';
@@ -48,7 +55,21 @@ function selectsOf(tables: readonly Table[]): readonly string[] {
   );
 }
 
-export class PostgresStore implements Store {
+function changesOf({ tables, gone, added }: ChangedVersions): readonly Change[] {
+  const changes = new Map<string, Change>();
+  const add = (side: 'before' | 'after', { table, location, json }: RowVersion): void => {
+    const { name, key: columns } = tables[table] as Table;
+    const row = parseJson(json) as Row;
+    const key = columns && JSON.stringify(columns.map((column) => row[column]));
+    const id = `${name} ${key ?? `${table} ${location}`}`;
+    changes.set(id, { ...changes.get(id), table: name, ...(key && { key }), [side]: row });
+  };
+  for (const version of gone) add('before', version);
+  for (const version of added) add('after', version);
+  return [...changes.values()];
+}
+
+export class PostgresStore {
   readonly sequences: PostgresSequences;
   readonly barrier: PostgresBarrier;
   readonly #past: Query;
@@ -57,22 +78,23 @@ export class PostgresStore implements Store {
   /** The oldest transaction that the snapshot may not see. Undefined if there is no snapshot. */
   #horizon: string | undefined;
 
-  static async open(url: string, signal: AbortSignal): Promise<PostgresStore> {
+  /** @param prefix Makes the names of its sequences unique within the server. */
+  static async open(url: string, signal: AbortSignal, prefix = ''): Promise<PostgresStore> {
     const connect = async (): Promise<Query> => queryOf(await connectPostgres(url, signal));
-    const store = new PostgresStore(await connect(), await connect());
+    const store = new PostgresStore(await connect(), await connect(), prefix);
     for (const query of [store.#past, store.#present]) await query(sessionSettings);
     // This fills the sessions' caches, which a checkpoint then includes.
     await store.mark();
     await store.changes();
-    await store.barrier.readCode();
+    await store.barrier.readDefinitions();
     await store.sequences.read();
     return store;
   }
 
-  private constructor(past: Query, present: Query) {
+  private constructor(past: Query, present: Query, prefix: string) {
     this.#past = past;
     this.#present = present;
-    this.sequences = new PostgresSequences(present);
+    this.sequences = new PostgresSequences(present, prefix);
     this.barrier = new PostgresBarrier(present, () => this.#readTables());
   }
 
@@ -82,6 +104,10 @@ export class PostgresStore implements Store {
 
   get idColumns(): Store['idColumns'] {
     return this.#schema?.idColumns ?? {};
+  }
+
+  get tableNames(): readonly string[] {
+    return this.#schema?.tables.map(({ name }) => name) ?? [];
   }
 
   async mark(): Promise<void> {
@@ -94,19 +120,23 @@ export class PostgresStore implements Store {
 
   async changes(): Promise<readonly Change[]> {
     // The locks of the first session must end early, or the second could queue behind a statement that waits for them.
-    const { tables, gone, added } = await this.#compareSnapshots(() => this.#past('ROLLBACK'));
+    const versions = await this.#compareSnapshots(() => this.#past('ROLLBACK'));
     await this.#present('ROLLBACK');
-    const changes = new Map<string, Change>();
-    const add = (side: 'before' | 'after', { table, location, json }: RowVersion): void => {
-      const { name, key: columns } = tables[table] as Table;
-      const row = parseJson(json) as Row;
-      const key = columns && JSON.stringify(columns.map((column) => row[column]));
-      const id = `${name} ${key ?? `${table} ${location}`}`;
-      changes.set(id, { ...changes.get(id), table: name, ...(key && { key }), [side]: row });
-    };
-    for (const version of gone) add('before', version);
-    for (const version of added) add('after', version);
-    return [...changes.values()];
+    return changesOf(versions);
+  }
+
+  /** Returns every row as a new one. */
+  async allRows(): Promise<readonly Change[]> {
+    const tables = await this.#readTables();
+    const selects = tables.map(
+      ({ quotedName }, index) =>
+        `SELECT ${index} AS table, ctid::text AS location, to_json(ftest_row)::text AS json FROM ONLY ${quotedName} AS ftest_row`,
+    );
+    return changesOf({ tables, gone: [], added: await this.#present<RowVersion>(selects.join('; ')) });
+  }
+
+  otherDatabases(): Promise<readonly ListedDatabase[]> {
+    return readOtherDatabases(this.#present);
   }
 
   omitted(): Promise<readonly OmittedData[]> {

@@ -48,15 +48,21 @@ function textOf(latin1: string): string {
 const encodeCommand = (...words: readonly string[]): string =>
   `*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join('')}`;
 
-export async function dumpRedis(name: string, { hostname, port, password }: URL): Promise<readonly DumpedRow[]> {
+/** Runs a Lua script that returns one line, and resolves with a character for each of its bytes. */
+export async function runScript(name: string, { hostname, port, password }: URL, script: string): Promise<string> {
   const socket = connect({ host: hostname, port: Number(port) });
   const login = password === '' ? '' : encodeCommand('AUTH', decodeURIComponent(password));
-  socket.write(login + encodeCommand('EVAL', dumpScript, '0') + encodeCommand('QUIT'));
-  const [status = '', json = ''] = Buffer.concat(await socket.toArray())
+  socket.write(login + encodeCommand('EVAL', script, '0') + encodeCommand('QUIT'));
+  const [status = '', line = ''] = Buffer.concat(await socket.toArray())
     .toString('latin1')
     .split('\r\n')
     .slice(login === '' ? 0 : 1);
   if (!status.startsWith('$')) throw new Error(`cannot read the data of ${name}: ${status.slice(1)}`);
+  return line;
+}
+
+export async function dumpRedis(name: string, url: URL): Promise<readonly DumpedRow[]> {
+  const json = await runScript(name, url, dumpScript);
   if (!/[\x80-\xff]/.test(json)) return JSON.parse(json);
   return JSON.parse(json, (_, value) => (typeof value === 'string' ? textOf(value) : value));
 }

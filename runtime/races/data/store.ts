@@ -21,11 +21,13 @@ export interface Store {
   readonly barrier?: WriteBarrier;
   /** Returns the data that exists now, and that `changes` leaves out. */
   omitted?(): Promise<readonly OmittedData[]>;
+  /** Ends those of the store's sessions that would make a statement of the application or the test fail. */
+  makeWayFor?(statement: string): void;
 }
 
 export interface OmittedData {
   readonly name: string;
-  readonly reason: 'materialized-view' | 'foreign-table' | 'large-objects' | 'other-database';
+  readonly reason: 'materialized-view' | 'foreign-table' | 'large-objects' | 'other-database' | 'written-replica';
 }
 
 /** Makes running statements wait before their writes take effect. It is used at most once in a run. */

@@ -89,6 +89,7 @@ export class SimulatedService {
       if (this.health?.status === 'starting') await this.health.probe();
     } else {
       await this.#untilListeningOrQuiet();
+      if (database !== undefined) await sleep(databaseDelayMs);
     }
     this.hasSettled = true;
   }
