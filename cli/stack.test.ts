@@ -28,6 +28,7 @@ services:
     <<: *service
     command: [db]
     container_name: shop_db
+    networks: { default: { ipv4_address: 172.28.0.11 } }
     volumes: ['data:/data', './seed:/seed']
     depends_on: { migrate: { condition: service_completed_successfully } }
     healthcheck: { test: [CMD, /service, health], interval: 3s, retries: 120 }
@@ -35,6 +36,7 @@ services:
     <<: *service
     command: [app]
     env_file: app.env
+    environment: { DB_ADDRESS: 172.28.0.11 }
     ports: ['80:80']
     deploy: { replicas: 2 }
     depends_on: { db: { condition: service_healthy }, db-proxy: { condition: service_started } }
@@ -47,6 +49,8 @@ services:
     volumes: ['./commands:/opt/antithesis/test/v1/shop:ro']
 volumes:
   data:
+networks:
+  default: { ipam: { config: [{ subnet: 172.28.0.0/24 }] } }
 `;
 
 const config = `

@@ -50,7 +50,7 @@ const roles = {
     if (fs.existsSync('/proc/net/route')) connectOutside();
     serve(async (path) => {
       if (BUG === 'twice' && path === '/add') await call('db', path);
-      return call('db', path);
+      return call(process.env.DB_ADDRESS ?? 'db', path);
     });
   },
   /** Waits for the database's port, as entrypoint scripts do, and then relies on it. */

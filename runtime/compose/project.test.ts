@@ -6,8 +6,9 @@ import { temporaryFolder } from '../../cli/testing/ftest.ts';
 import { errorWith, mentioning } from '../../dev/testing/error-with.ts';
 import { obstaclesToCopying } from './bind-mounts.ts';
 import { hazardsOf } from './hazards.ts';
+import { ambiguousNamesOf, attachmentsOf, hostNamesOf } from './networks.ts';
 import { restartsAfter } from './project.ts';
-import { containersOf, hostNamesOf, withImagePorts, withResolvedStack } from './stack.ts';
+import { containersOf, withImagePorts, withResolvedStack } from './stack.ts';
 import { bind, stackOf } from './testing/projects.ts';
 
 const folder = realpathSync(temporaryFolder());
@@ -71,8 +72,35 @@ describe('nodes', () => {
   });
 
   test('a container keeps every name that Compose would give it', () => {
-    expect(hostNamesOf(stackOf({ services }), 'db')).toEqual(['shop-db-1', 'shop_db', 'pg', 'database']);
-    expect(hostNamesOf(stackOf({ services }), 'app-2')).toEqual(['app', 'shop-app-2']);
+    expect(hostNamesOf(stackOf({ services }), 'db')).toEqual([
+      'shop-db-1',
+      'shop_db',
+      'pg',
+      ...['db', 'shop-db-1', 'shop_db', 'pg'].map((name) => `${name}.shop_back`),
+      'database',
+    ]);
+    expect(hostNamesOf(stackOf({ services }), 'app-2')).toEqual([
+      'app',
+      'shop-app-2',
+      'app.shop_default',
+      'shop-app-2.shop_default',
+    ]);
+  });
+
+  test('only one replica gets a fixed address, and the other containers get free ones', () => {
+    const attachments = attachmentsOf(
+      stackOf({
+        services: {
+          a: { networks: { back: { aliases: ['api'] } } },
+          b: { scale: 2, networks: { back: { ipv4_address: '172.28.0.2' } } },
+          c: { networks: { front: { aliases: ['api'] } } },
+        },
+        networks: { back: { ipam: { config: [{ subnet: 'fd00::/64' }, { subnet: '172.28.0.0/24' }] } } },
+      }),
+    );
+    const addresses = [...attachments.values()].map(([{ subnet }]) => subnet?.address);
+    expect(addresses).toEqual(['172.28.0.3', '172.28.0.2', '172.28.0.4', undefined]);
+    expect(ambiguousNamesOf(attachments)).toEqual(['api']);
   });
 
   test("a service that declares no port is called on its image's", () => {

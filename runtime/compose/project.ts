@@ -26,6 +26,13 @@ export interface FileReference {
 /** A value is null if the variable is passed through from an environment that lacks it. */
 export type Environment = Readonly<Record<string, string | null>>;
 
+interface ServiceNetwork {
+  readonly aliases?: readonly string[];
+  readonly ipv4_address?: string;
+  readonly ipv6_address?: string;
+  readonly link_local_ips?: readonly string[];
+}
+
 export interface Service {
   readonly [field: string]: unknown;
   readonly image?: string;
@@ -63,9 +70,7 @@ export interface Service {
   };
   readonly ports?: readonly { readonly target: number; readonly protocol?: string }[];
   readonly expose?: readonly (string | number)[];
-  readonly networks?: Readonly<
-    Record<string, { readonly aliases?: readonly string[]; readonly ipv4_address?: string } | null>
-  >;
+  readonly networks?: Readonly<Record<string, ServiceNetwork | null>>;
   readonly network_mode?: string;
   readonly links?: readonly string[];
   readonly extra_hosts?: readonly string[] | Readonly<Record<string, string | readonly string[]>>;
@@ -95,13 +100,25 @@ export interface Resource {
   readonly driver_opts?: Readonly<Record<string, string>>;
 }
 
+export interface AddressPool {
+  readonly subnet?: string;
+  readonly ip_range?: string;
+  readonly gateway?: string;
+  readonly aux_addresses?: Readonly<Record<string, string>>;
+}
+
+interface Network extends Resource {
+  readonly name?: string;
+  readonly ipam?: { readonly config?: readonly AddressPool[] };
+}
+
 type FileResource = Resource & Readonly<Partial<Record<'file' | 'environment' | 'content', string>>>;
 
 export interface Project {
   readonly name: string;
   readonly services: Readonly<Record<string, Service>>;
   readonly volumes?: Readonly<Record<string, Resource>>;
-  readonly networks?: Readonly<Record<string, Resource>>;
+  readonly networks?: Readonly<Record<string, Network>>;
   readonly secrets?: Readonly<Record<string, FileResource>>;
   readonly configs?: Readonly<Record<string, FileResource>>;
 }

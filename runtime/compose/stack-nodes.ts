@@ -19,6 +19,7 @@ import type { SystemNode } from '../servers/system-node.ts';
 import { type SystemMaker, SystemNodes } from '../servers/system-nodes.ts';
 import { type CommandContext, CommandRunner } from './command-runner.ts';
 import { FinalChecks } from './final-checks.ts';
+import { describeIgnoredAddresses } from './networks.ts';
 import { restartsAfter, serverOfService } from './project.ts';
 import { containerIn, peerPortsOf, type StackSystem } from './stack.ts';
 
@@ -59,6 +60,7 @@ export abstract class StackNodes extends SystemNodes {
     this.#exposesAll = (test.scenario ?? firstFlagSet(test.spec, 'client', 'audit')) !== undefined;
     this.#seed = test.spec.seed;
     this.#interrupt = interrupt;
+    host.remarks.push(...describeIgnoredAddresses(host.stack.project));
     const missing = describeMissingVariables(system, test.spec);
     if (missing !== undefined) host.remarks.push(`${missing.replace(/^t/, 'T')}.`);
   }

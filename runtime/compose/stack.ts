@@ -12,6 +12,7 @@ import { obstaclesToCopying, rootsToCopy } from './bind-mounts.ts';
 import type { Compose } from './command.ts';
 import type { ServiceDatabase } from './databases.ts';
 import { hazardsOf } from './hazards.ts';
+import { hostNamesOf } from './networks.ts';
 import { declaredPorts, type Project, type Service, serviceIn } from './project.ts';
 import { unsimulatedSettingsOf } from './unsimulated.ts';
 import { readVariables, registerSecretsOf } from './variables.ts';
@@ -208,33 +209,6 @@ export function peerPortsOf({ services }: Project, names = Object.keys(services)
 
 export const containerIn = ({ containers }: Stack, id: string): StackContainer =>
   containers.find((each) => each.id === id)!;
-
-/** Returns every name under which Compose would let other containers reach this one. */
-export function hostNamesOf(stack: Stack, id: string): readonly string[] {
-  const { project } = stack;
-  const { name, service } = containerIn(stack, id);
-  const linked = Object.values(project.services)
-    .flatMap(({ links = [] }) => links.map((link) => link.split(':')))
-    .flatMap(([to, alias]) => (to === name ? alias : undefined));
-  const names = [
-    name,
-    `${project.name}-${id === name ? `${id}-1` : id}`,
-    service.container_name,
-    service.hostname,
-    service.domainname && `${service.hostname ?? id}.${service.domainname}`,
-    ...Object.values(service.networks ?? {}).flatMap((network) => network?.aliases),
-    ...linked,
-  ];
-  return [...new Set(names)].filter((each): each is string => each !== undefined && each !== id);
-}
-
-/** Returns a phrase if the stack has fixed addresses. */
-export function describeFixedAddresses({ project }: Stack): string | undefined {
-  const fixed = Object.entries(project.services).flatMap(([name, { networks = {} }]) =>
-    Object.values(networks).some((network) => network?.ipv4_address) ? name : [],
-  );
-  return fixed.length === 0 ? undefined : `ignoring the fixed addresses of ${fixed.join(', ')}: use service names`;
-}
 
 /** Returns the only service that publishes a port, apart from databases and from those that such a service depends on. */
 export function frontServiceOf({ services }: Project): string | undefined {

@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { Link } from '../../harness/spec/fault.ts';
-import { linkKey, type Pod, type PodNetwork } from './pod.ts';
+import { addressesOf, linkKey, type Pod, type PodNetwork } from './pod.ts';
 import { countersScript, nftRuleset, probeScript, type Rules, rateScript, receivedProbes } from './rules.ts';
 
 /** A local datagram takes microseconds, but an address lookup can add milliseconds, so verification is retried. */
@@ -68,14 +68,16 @@ export class Network implements PodNetwork {
   }
 
   #rulesOf(id: string): Rules {
-    const address = (from: string): string => this.#pod(from).address;
+    const addresses = (from: string): readonly string[] => addressesOf(this.#pod(from));
     const others = this.#others(id);
     const byAddress = (values: ReadonlyMap<string, number>, key: (other: string) => string): Map<string, number> =>
       new Map(
-        others.filter((other) => values.has(key(other))).map((other) => [address(other), values.get(key(other))!]),
+        others
+          .filter((other) => values.has(key(other)))
+          .flatMap((other) => addresses(other).map((address) => [address, values.get(key(other))!] as const)),
       );
     return {
-      blocked: new Set(others.filter((from) => this.#blocked.has(linkKey(from, id))).map(address)),
+      blocked: new Set(others.filter((from) => this.#blocked.has(linkKey(from, id))).flatMap(addresses)),
       loss: byAddress(this.#loss, (from) => linkKey(from, id)),
       rate: byAddress(this.#rate, (to) => linkKey(id, to)),
     };

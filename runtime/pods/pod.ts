@@ -26,6 +26,8 @@ export interface PodSpec {
 export interface Pod extends Shell {
   /** The IPv4 address on the pods' network. */
   readonly address: string;
+  /** Further addresses on that network, which faults affect in the same way. */
+  readonly otherAddresses?: readonly string[];
   /** The address at which the harness reaches the pod. */
   readonly host: string;
   /** Maps each port in the pod to its port on `host`. */
@@ -57,5 +59,7 @@ export interface PodMaker {
   /** A custom network, available after `makeNetwork`. By default each pod's kernel injects the faults. */
   readonly network?: PodNetwork | undefined;
 }
+
+export const addressesOf = ({ address, otherAddresses = [] }: Pod): readonly string[] => [address, ...otherAddresses];
 
 export const linkKey = (from: string, to: string): string => `${from} ${to}`;

@@ -17,8 +17,8 @@ test.skipIf(process.platform !== 'linux')('listeners and connections are read fr
   const uid = process.getuid();
   expect(await listenersIn(here)).toEqual(
     expect.arrayContaining([
-      { port: inner, isLoopback: true, uid },
-      { port: outer, isLoopback: false, uid },
+      { address: expect.any(String), port: inner, isLoopback: true, uid },
+      { address: '0.0.0.0', port: outer, isLoopback: false, uid },
     ]),
   );
 });

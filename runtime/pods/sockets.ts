@@ -2,6 +2,8 @@
 import type { Pod } from './pod.ts';
 
 export interface Listener {
+  /** The IPv4 address, or the last 32 bits of an IPv6 address in that form. */
+  readonly address: string;
   readonly port: number;
   /** Whether it accepts connections only from the pod itself. */
   readonly isLoopback: boolean;
@@ -18,6 +20,7 @@ const loopback = /^(?:(?:0{16}FFFF0000)?\w{6}7F|0{24}01000000)$/;
 
 export async function listenersIn(pod: Pick<Pod, 'run'>): Promise<readonly Listener[]> {
   return [...(await pod.run(listenersScript)).matchAll(/^(\w+):(\w{4}) (\d+)$/gm)].map(([, address, port, uid]) => ({
+    address: Buffer.from(address!.slice(-8), 'hex').reverse().join('.'),
     port: Number.parseInt(port!, 16),
     isLoopback: loopback.test(address!),
     uid: Number(uid),

@@ -19,7 +19,7 @@ import { ReplyQueue } from '../os/reply-queue.ts';
 import type { Attach } from '../os/shell.ts';
 import type { Proxies } from '../pods/hosting.ts';
 import type { Delay } from '../pods/peer-link.ts';
-import { linkKey, type Pod } from '../pods/pod.ts';
+import { addressesOf, linkKey, type Pod } from '../pods/pod.ts';
 import { listenersIn } from '../pods/sockets.ts';
 import {
   credentialsPrefix,
@@ -303,8 +303,10 @@ async function startProxy(id: string, pod: Pod, { proxyIn, onExit }: DelayProxyO
 /** Redirects a pod's connections to its peers' ports, including their echo ports, through its proxy. */
 async function route(id: string, proxies: ReadonlyMap<string, Proxy>, { peerPorts }: DelayProxyOptions): Promise<void> {
   const { pod, request } = proxies.get(id) as Proxy;
-  const routesTo = (peer: string, { pod: { address }, echoPort }: Proxy): Route[] =>
-    [...peerPorts, echoPort].map((port) => ({ peer, address, port, isProbe: port === echoPort }));
+  const routesTo = (peer: string, { pod: other, echoPort }: Proxy): Route[] =>
+    addressesOf(other).flatMap((address) =>
+      [...peerPorts, echoPort].map((port) => ({ peer, address, port, isProbe: port === echoPort })),
+    );
   const routes = [...proxies].flatMap(([peer, proxy]) => (peer === id ? [] : routesTo(peer, proxy)));
   const { ports } = (await request({ type: 'route', routes })) as Extract<ProxyAnswer, { type: 'routed' }>;
   await pod.feed('nft -f -', redirections(routes, ports));
@@ -369,7 +371,7 @@ export async function bypassClosedPorts(
   signal: AbortSignal,
 ): Promise<() => Promise<void>> {
   const runInAllPods = (commands: string) => Promise.all(pods.map((pod) => pod.feed('nft -f -', `${commands}\n`)));
-  const closed = new Set(pods.flatMap(({ address }) => ports.map((port) => `${address} . ${port}`)));
+  const closed = new Set(pods.flatMap(addressesOf).flatMap((address) => ports.map((port) => `${address} . ${port}`)));
   const change = (verb: string, elements: readonly string[]) =>
     elements.length === 0 ? undefined : runInAllPods(`${verb} element ${proxyTable} closed { ${elements.join(', ')} }`);
   await change('add', [...closed]);
@@ -377,7 +379,9 @@ export async function bypassClosedPorts(
   const polling = (async () => {
     for (; !isFinished && !signal.aborted; await sleep(pollEveryMs)) {
       for (const pod of pods) {
-        const opened = (await listenersIn(pod)).map(({ port }) => `${pod.address} . ${port}`);
+        const opened = (await listenersIn(pod)).flatMap(({ port }) =>
+          addressesOf(pod).map((address) => `${address} . ${port}`),
+        );
         await change(
           'delete',
           opened.filter((element) => closed.delete(element)),

@@ -1,13 +1,14 @@
 /** Hosts the services of a stack in Docker. Compose starts them the first time, and ftest restarts them after faults. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type Docker from 'dockerode';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { Execution } from '../../../harness/run/interfaces.ts';
 import type { Test } from '../../../harness/spec/resolved-test.ts';
 import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
 import type { Observer } from '../../cluster/observer.ts';
+import { ambiguousNamesOf, attachmentsOf, fixedAddressesOf, hostNamesOf } from '../../compose/networks.ts';
 import {
   containerIn,
-  hostNamesOf,
   type StackContainer,
   type StackSystem,
   withImagePorts,
@@ -21,6 +22,7 @@ import type { PodNode } from '../../pods/node.ts';
 import type { SystemSandbox } from '../../servers/system-node.ts';
 import { followOutput } from '../docker/attached.ts';
 import { Containers, type ContainersOptions } from '../docker/containers.ts';
+import { PortForwarding } from '../docker/declared-addresses.ts';
 import type { Prepared } from '../docker/runtime.ts';
 import { ExistingContainer } from '../docker/sandbox.ts';
 import { DockerCommands } from './docker-commands.ts';
@@ -28,6 +30,8 @@ import { EarlyKills } from './early-kills.ts';
 import { hasPod, podSettingsOf } from './run-project.ts';
 import { RunningStack } from './running-stack.ts';
 import { prepareImages } from './stack-images.ts';
+
+const forwardEveryMs = 250;
 
 /** A container that Compose has created and started once. */
 class ServiceSandbox extends ExistingContainer {
@@ -79,7 +83,13 @@ export async function prepareStack(
   const stack = new RunningStack(resolved, { ...options, observer });
   const peerPorts = [...new Set([...system.peerPorts, ...[...exposed.values()].flat()])];
   const podSettings = (id: string) => podSettingsOf(containerIn(resolved, id).service);
-  const containers = new Containers({ ...options, podSettings });
+  const attachments = attachmentsOf(resolved);
+  for (const name of ambiguousNamesOf(attachments))
+    stack.remarks.push(
+      `In Docker, ${name} resolves to its containers on all networks: add the network's name to it, or use --runtime sim.`,
+    );
+  const hasFixedAddresses = fixedAddressesOf(resolved.project).length > 0;
+  const containers = new Containers({ ...options, podSettings, ...(hasFixedAddresses && { attachments }) });
   return { containers, hosting: new DockerStackNodes({ ...system, peerPorts }, test, stack, containers, signal) };
 }
 
@@ -88,6 +98,7 @@ class DockerStackNodes extends StackNodes {
   readonly #containers: Containers;
   readonly #sandboxes: ReadonlyMap<string, ServiceSandbox>;
   readonly #earlyKills: EarlyKills;
+  #forwardings: readonly PortForwarding[] = [];
 
   constructor(system: StackSystem, test: Test, stack: RunningStack, containers: Containers, interrupt: AbortSignal) {
     const sandboxes = new Map(stack.stack.containers.map((each) => [each.id, new ServiceSandbox(each, stack)]));
@@ -132,6 +143,10 @@ class DockerStackNodes extends StackNodes {
       .map(async ({ id }) => [id, await parts.auxiliaryPod(id, [], hostNamesOf(stack, id))] as const);
     const pods = new Map([...parts.pods, ...(await settleAll(auxiliaryPods))]);
     if (!stack.allowsNetwork) await this.#stack.fence.applyTo(pods);
+    this.#forwardings = [...pods.values()].flatMap((pod) =>
+      pod.otherAddresses?.length ? new PortForwarding(pod) : [],
+    );
+    this.#keepForwarding().catch((error) => signal.aborted || parts.callbacks.fail(error));
     const nodes = await super.create(parts);
     await this.#stack.up((id) => this.#containers.podOf(id), signal);
     for (const node of nodes) {
@@ -144,7 +159,15 @@ class DockerStackNodes extends StackNodes {
     return nodes;
   }
 
+  async #keepForwarding(): Promise<void> {
+    while (this.#forwardings.length > 0) {
+      await sleep(forwardEveryMs, undefined, { signal: this.closed });
+      await settleAll(this.#forwardings.map((each) => each.update()));
+    }
+  }
+
   override async setUp(): Promise<void> {
+    await settleAll(this.#forwardings.map((each) => each.update()));
     await super.setUp();
     // A container that only holds test commands has nothing to start.
     for (const { node } of this.runner.commands) this.#sandboxes.get(node)!.beforeFirstKill = undefined;

@@ -10,10 +10,10 @@ import type { Observer } from '../../cluster/observer.ts';
 import { runCompose } from '../../compose/command.ts';
 import { restartsAfter } from '../../compose/project.ts';
 import { describeVoidstar, SdkOutput, voidstarPath } from '../../compose/sdk-output.ts';
-import { describeFixedAddresses, type Stack, startTimeoutMs } from '../../compose/stack.ts';
+import { type Stack, startTimeoutMs } from '../../compose/stack.ts';
 import { settleAll, unlessAborted } from '../../interruption.ts';
 import type { Labels } from '../../os/labels.ts';
-import type { Pod } from '../../pods/pod.ts';
+import { addressesOf, type Pod } from '../../pods/pod.ts';
 import { fenceRuleset, fenceScript, hasFenceBlocked } from '../../pods/rules.ts';
 import { followOutput, hostDefaults } from '../docker/attached.ts';
 import { dockerRequest } from '../docker/engine.ts';
@@ -50,8 +50,6 @@ export class RunningStack {
   constructor(stack: Stack, options: StackOptions) {
     this.stack = stack;
     this.options = options;
-    const fixed = describeFixedAddresses(stack);
-    if (fixed !== undefined) options.announce(`${fixed}\n`);
   }
 
   /** Available once `up` has resolved. */
@@ -268,7 +266,7 @@ class Fence {
 
   /** @param pods all pods of the stack, by the id of their container */
   async applyTo(pods: ReadonlyMap<string, Pod>): Promise<void> {
-    const ruleset = fenceRuleset([...pods.values()].map(({ address }) => address));
+    const ruleset = fenceRuleset([...pods.values()].flatMap(addressesOf));
     await settleAll([...pods.values()].map((pod) => pod.feed('nft -f -', ruleset)));
     this.#pods = pods;
   }

@@ -8,6 +8,7 @@ import { unlessAborted } from '../../interruption.ts';
 import { type Labels, runLabel } from '../../os/labels.ts';
 import type { Attach } from '../../os/shell.ts';
 import { startHere } from '../../os/start-client.ts';
+import { type Attachment, declaredAddressesOf, isInSubnet, parseSubnet } from '../../pods/attachments.ts';
 import type { PodMaker, PodSpec } from '../../pods/pod.ts';
 import type { Sandbox } from '../../pods/sandbox.ts';
 import { listenersIn } from '../../pods/sockets.ts';
@@ -20,6 +21,7 @@ import type { SystemMaker } from '../../servers/system-nodes.ts';
 import type { Disks } from '../fuse-disk/disks.ts';
 import { dataFolder } from '../kernel-pods/state-machine-node.ts';
 import { attach, createHelper, hostDefaults, stdinOf } from './attached.ts';
+import { addressCommands } from './declared-addresses.ts';
 import { DockerFailed, dockerRequest } from './engine.ts';
 import { environmentWithClock, type MountedClock, mountClock, programOf } from './faketime.ts';
 import { ensureImageOf, type PreparedImage } from './image-sources.ts';
@@ -40,6 +42,8 @@ export interface ContainersOptions {
   readonly disks?: Disks | undefined;
   /** Returns further settings of a node's pod. */
   podSettings?(id: string): Docker.ContainerCreateOptions;
+  /** The networks of a stack's containers, by id, if their addresses matter. */
+  readonly attachments?: ReadonlyMap<string, readonly Attachment[]> | undefined;
 }
 
 export class Containers implements PodMaker, SystemMaker {
@@ -47,22 +51,31 @@ export class Containers implements PodMaker, SystemMaker {
   readonly #options: ContainersOptions;
   readonly #pods = new Map<string, ContainerPod>();
   readonly #images = new Map<string, Promise<PreparedImage>>();
+  #network = '';
   #proxyImage: Promise<string> | undefined;
 
   constructor(options: ContainersOptions) {
     this.#options = options;
   }
 
-  async makeNetwork(): Promise<void> {
-    const { docker, labels } = this.#options;
+  /** A network whose subnet has a declared address stays until the next exists, so that Docker chooses another subnet. */
+  async makeNetwork(attempt = 0): Promise<void> {
+    const { docker, labels, attachments } = this.#options;
+    this.#network = this.#name(`net${attempt || ''}`);
     // A daemon may enable IPv6 on all networks, which would bypass the fault rules.
-    const network = { Name: this.#name('net'), Driver: 'bridge', EnableIPv6: false, Labels: labels };
-    await dockerRequest('create a network', docker.createNetwork(network));
+    const settings = { Name: this.#network, Driver: 'bridge', EnableIPv6: false, Labels: labels };
+    const network = await dockerRequest('create a network', docker.createNetwork(settings));
+    if (attachments === undefined) return;
+    const { IPAM } = await dockerRequest('inspect a network', network.inspect());
+    const subnet = parseSubnet(IPAM?.Config?.[0]?.Subnet ?? '');
+    if (!declaredAddressesOf(attachments.values()).some((address) => isInSubnet(address, subnet))) return;
+    await this.makeNetwork(attempt + 1);
+    await dockerRequest('remove a network', network.remove());
   }
 
   async makePod(spec: PodSpec): Promise<ContainerPod> {
-    const { docker, podImage: image, labels } = this.#options;
-    const names = { name: this.#name(`${spec.id}-pod`), network: this.#name('net') };
+    const { docker, podImage: image, labels, attachments } = this.#options;
+    const names = { name: this.#name(`${spec.id}-pod`), network: this.#network };
     const pod = await startPod(docker, spec, {
       image,
       labels,
@@ -70,7 +83,9 @@ export class Containers implements PodMaker, SystemMaker {
       settings: this.#options.podSettings?.(spec.id),
     });
     this.#pods.set(spec.id, pod);
-    return pod;
+    if (attachments === undefined) return pod;
+    await pod.feed('ip -batch -', addressCommands(spec.id, attachments));
+    return { ...pod, otherAddresses: declaredAddressesOf([attachments.get(spec.id) ?? []]) };
   }
 
   /**

@@ -25,6 +25,7 @@ type Repository = (typeof imageRepositories)[number];
 /** The programs that a pod needs, each with its Debian package. */
 export const podPrograms: Readonly<Record<string, string>> = {
   bash: 'bash',
+  ip: 'iproute2',
   nft: 'nftables',
   tc: 'iproute2',
   tail: 'coreutils',

@@ -1,4 +1,5 @@
 /** The facts of every simulated machine, which both front ends report. The real ones would differ between runs. */
+import { maskOf } from '../../pods/attachments.ts';
 import type { Machine } from './incarnation.ts';
 
 const mebibyte = 2 ** 20;
@@ -42,7 +43,7 @@ export interface NetworkInterface {
   readonly hardwareAddress: readonly number[];
 }
 
-export const interfacesOf = ({ address }: Machine): readonly NetworkInterface[] => [
+export const interfacesOf = ({ subnets }: Machine): readonly NetworkInterface[] => [
   {
     index: 1,
     name: 'lo',
@@ -52,13 +53,12 @@ export const interfacesOf = ({ address }: Machine): readonly NetworkInterface[] 
     prefixLength: 8,
     hardwareAddress: [0, 0, 0, 0, 0, 0],
   },
-  {
-    index: 2,
-    name: 'eth0',
+  ...subnets.map((subnet, i) => ({
+    index: 2 + i,
+    name: `eth${i}`,
     isLoopback: false,
-    address,
-    mask: '255.255.0.0',
-    prefixLength: 16,
-    hardwareAddress: [0x02, 0x42, ...address.split('.').map(Number)],
-  },
+    ...subnet,
+    mask: maskOf(subnet),
+    hardwareAddress: [0x02, 0x42, ...subnet.address.split('.').map(Number)],
+  })),
 ];

@@ -2,6 +2,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import type { Random } from '../../../harness/support/random.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
+import { type Attachment, isInSubnet, type Subnet } from '../../pods/attachments.ts';
 import { NodeClock } from '../timed/clock.ts';
 import { clientLatency } from '../timed/latency.ts';
 import type { World } from './world.ts';
@@ -13,7 +14,12 @@ const throttlePeriodNs = 100 * nsPerMs;
 export class Machine {
   readonly world: World;
   readonly id: string;
+  /** The first of its addresses. */
   readonly address: string;
+  /** One for each of its interfaces, with its own address. */
+  readonly subnets: readonly Subnet[];
+  /** Empty unless it is a container of a stack. */
+  readonly attachments: readonly (Attachment & { readonly subnet: Subnet })[];
   /** The name that native programs find with uname(2). */
   hostName: string;
   readonly clock = new NodeClock(0, 0);
@@ -30,10 +36,25 @@ export class Machine {
   /** The number of TCP segments that it has sent to other machines. */
   sentSegments = 0;
 
-  constructor(world: World, id: string, address: string) {
+  /** @param defaultAddress Its address on all networks that declare no subnet. */
+  constructor(world: World, id: string, defaultAddress: string, attachments: readonly Attachment[] = []) {
     this.world = world;
     this.id = this.hostName = id;
-    this.address = address;
+    const defaultSubnet = { address: defaultAddress, prefixLength: 16 };
+    this.attachments = attachments.map((each) => ({ ...each, subnet: each.subnet ?? defaultSubnet }));
+    this.subnets =
+      attachments.length === 0 ? [defaultSubnet] : [...new Set(this.attachments.map(({ subnet }) => subnet))];
+    this.address = this.subnets[0]!.address;
+  }
+
+  hasAddress(address: string): boolean {
+    return this.subnets.some((subnet) => subnet.address === address);
+  }
+
+  /** Returns the address from which it sends to another machine. */
+  sourceFor(destination: string): string {
+    const routes = this.subnets.length === 1 ? [] : this.subnets.filter((subnet) => isInSubnet(destination, subnet));
+    return routes.sort((first, second) => second.prefixLength - first.prefixLength)[0]?.address ?? this.address;
   }
 }
 

@@ -10,6 +10,7 @@ import { needsDiskModel } from '../../../disk/node-disk.ts';
 import { withAdapters } from '../../../harvest/adapter-files.ts';
 import { LineSplitter } from '../../../host/wire.ts';
 import type { StartClient } from '../../../os/start-client.ts';
+import { type Attachment, declaredAddressesOf } from '../../../pods/attachments.ts';
 import type { Pod, PodMaker, PodSpec } from '../../../pods/pod.ts';
 import type { ScenarioScope } from '../../../scenarios/scope.ts';
 import { type Certificates, makeCertificates } from '../../../servers/certificates.ts';
@@ -57,6 +58,9 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
   readonly proxies: Links;
   readonly proxyIn = noPod;
   readonly scenarioScope: ScenarioScope;
+  /** The networks of a stack's containers, by id. Must be set before any pod is made. */
+  attachments: ReadonlyMap<string, readonly Attachment[]> = new Map();
+  #addressCount = 0;
   readonly #world: World;
   readonly #machines = new Map<string, Machine>();
   readonly #test: Test;
@@ -82,13 +86,18 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
   async makeNetwork(): Promise<void> {}
 
   async makePod({ id, hostNames, ports }: PodSpec): Promise<Pod> {
-    const number = this.#machines.size;
-    const address = `10.0.${Math.floor(number / 250)}.${(number % 250) + 1}`;
-    const machine = new Machine(this.#world, id, address);
+    const machine = new Machine(this.#world, id, this.#nextAddress(), this.attachments.get(id));
+    const { address } = machine;
     this.#machines.set(id, machine);
     this.network.add(machine, hostNames);
     const identityPorts = Object.fromEntries(ports.map((port) => [port, port]));
     return { address, host: address, ports: identityPorts, ended: new Promise(() => {}), run: noPod, feed: noPod };
+  }
+
+  #nextAddress(): string {
+    const number = this.#addressCount++;
+    const address = `10.0.${Math.floor(number / 250)}.${(number % 250) + 1}`;
+    return declaredAddressesOf(this.attachments.values()).includes(address) ? this.#nextAddress() : address;
   }
 
   readonly makeCertificates: typeof makeCertificates = (hosts) => {

@@ -37,5 +37,5 @@ export function listeningHints(world: World, id: string, port: number): readonly
 export const openPortsOf = (machine: Machine): readonly number[] =>
   [...(machine.world.stateOf(listenersOf).everBound.get(machine) ?? [])].flatMap((bound) => {
     const [address = '', port] = bound.split(/:(?=\d+$)/);
-    return ['::', '0.0.0.0', machine.address].includes(address) ? Number(port) : [];
+    return ['::', '0.0.0.0'].includes(address) || machine.hasAddress(address) ? Number(port) : [];
   });

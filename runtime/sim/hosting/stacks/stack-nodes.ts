@@ -3,8 +3,9 @@
 import type { Test } from '../../../../harness/spec/resolved-test.ts';
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
 import type { Observer } from '../../../cluster/observer.ts';
+import { attachmentsOf, hostNamesOf } from '../../../compose/networks.ts';
 import { describeVoidstar, SdkOutput, voidstarPath } from '../../../compose/sdk-output.ts';
-import { describeFixedAddresses, hostNamesOf, type Stack, type StackSystem } from '../../../compose/stack.ts';
+import type { Stack, StackSystem } from '../../../compose/stack.ts';
 import { type StackHost, StackNodes } from '../../../compose/stack-nodes.ts';
 import { describeIgnoredSettings } from '../../../compose/unsimulated.ts';
 import type { ClusterParts } from '../../../pods/hosting.ts';
@@ -80,8 +81,7 @@ export class SimulatedStackNodes extends StackNodes {
     super(system, test, maker, host, interrupt);
     this.#host = host;
     this.#isTrial = test.spec.trial !== undefined;
-    const fixed = describeFixedAddresses(system.resolved);
-    if (fixed !== undefined) host.remarks.push(`ftest is ${fixed}.`);
+    machines.attachments = attachmentsOf(system.resolved);
     const ignored = describeIgnoredSettings(system.resolved.project);
     if (ignored !== undefined) host.remarks.push(ignored);
   }

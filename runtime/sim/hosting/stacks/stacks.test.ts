@@ -76,6 +76,27 @@ describe.runIf(canSimulateImages('musl'))('a simulated stack', () => {
   const sharing = { volumes: ['files:/files'] };
   const volumes = { files: {} };
 
+  test('has the addresses and names of its networks, and partitions apply to them', () => {
+    const services = {
+      app: shellService({ networks: { right: { ipv4_address: '10.0.0.3' } } }),
+      peer: shellService({
+        networks: { left: { ipv4_address: '172.28.0.11' }, right: { ipv4_address: '10.0.0.4', aliases: ['api'] } },
+      }),
+      stranger: shellService({ networks: { default: { aliases: ['api'] } } }),
+    };
+    const networkOf = (name, subnet) => ({ name, ipam: { config: [{ subnet }] } });
+    const networks = { left: networkOf('outer', '172.28.0.0/16'), right: networkOf('inner', '10.0.0.0/24') };
+    return passes({ services, networks }, async ({ sh, inject }) => {
+      const call = (from, host) =>
+        sh(from, `timeout 1 wget -qO- --post-data='hostname; echo $REMOTE_ADDR' http://${host}:8000/cgi-bin/sh`);
+      for (const host of ['10.0.0.4', 'peer.inner', 'api.inner', 'api', 'api', 'api'])
+        assert.match(await call('app', host), /^peer\n.*10\.0\.0\.3/);
+      assert.match(await call('peer', '10.0.0.3'), /^app\n.*10\.0\.0\.4/);
+      await inject('cut app from peer');
+      assert.doesNotMatch(await call('app', '10.0.0.4'), /peer/);
+    });
+  });
+
   test('starts a service after its job has finished and its dependency is healthy', () => {
     const healthcheck = { test: 'test -f /files/ready', interval: '1s', retries: 60 };
     const services = {

@@ -138,13 +138,14 @@ export class Container {
   }
 
   #hostsFile(): string {
-    const { address, hostName } = this.#disk.machine;
+    const { subnets, hostName } = this.#disk.machine;
     const { extraHosts = [], domainName } = this.#settings;
+    const ownNames = domainName === undefined ? hostName : `${hostName}.${domainName} ${hostName}`;
     const hosts = [
       ['localhost', '127.0.0.1'],
       ['localhost ip6-localhost ip6-loopback', '::1'],
       ...extraHosts,
-      [domainName === undefined ? hostName : `${hostName}.${domainName} ${hostName}`, address],
+      ...subnets.map(({ address }) => [ownNames, address]),
     ];
     return hosts.map(([names, each]) => `${each}\t${names}\n`).join('');
   }

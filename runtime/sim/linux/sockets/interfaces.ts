@@ -1,5 +1,6 @@
 /** The network interfaces of a supervised machine, as netlink and ioctl report them. */
 
+import { addressOfNumber, boundsOf } from '../../../pods/attachments.ts';
 import { interfacesOf, ipv6Loopback, type NetworkInterface } from '../../machine/facts.ts';
 import type { NativeProgram } from '../program.ts';
 import { failure, type Outcome, type SystemCall } from '../system-call.ts';
@@ -140,7 +141,7 @@ export function interfaceIoctl(call: SystemCall, program: NativeProgram): Outcom
   const answer = {
     [requests.flags]: uint16s(flagsOf(found.isLoopback)),
     [requests.address]: encode(found.address),
-    [requests.broadcast]: encode('10.0.255.255'),
+    [requests.broadcast]: encode(addressOfNumber(boundsOf(found)[1])),
     [requests.mask]: encode(found.mask),
     [requests.mtu]: int32(mtu),
     [requests.hardware]: Buffer.concat([uint16s(1), Buffer.from(found.hardwareAddress)]),

@@ -107,9 +107,9 @@ export abstract class Socket implements Stream {
   /** Returns the addresses of a packet that this socket sends. A wildcard as the destination means loopback. */
   protected routeTo({ address, port }: Address): { readonly source: string; readonly destination: Address } {
     const loopback = isIpv6(address) ? '::1' : '127.0.0.1';
-    const defaultSource = isLoopback(address) ? loopback : this.owner.machine.address;
+    const defaultSource = isLoopback(address) ? loopback : this.owner.machine.sourceFor(address);
     const isBoundToLoopback = isLoopback(this.local.address) && !isWildcard(this.local.address);
-    const keepsSource = this.local.address === this.owner.machine.address || (isBoundToLoopback && isLoopback(address));
+    const keepsSource = this.owner.machine.hasAddress(this.local.address) || (isBoundToLoopback && isLoopback(address));
     return {
       source: keepsSource ? this.local.address : defaultSource,
       destination: { address: isWildcard(address) ? loopback : address, port },

@@ -114,7 +114,8 @@ export class Links implements PodNetwork, Proxies {
   }
 
   add(machine: Machine, hostNames: readonly string[]): void {
-    const names = new Set([machine.id, machine.address, ...hostNames].map((name) => name.toLowerCase()));
+    const addresses = machine.subnets.map(({ address }) => address);
+    const names = new Set([machine.id, ...addresses, ...hostNames].map((name) => name.toLowerCase()));
     for (const name of names) this.#byName.set(name, [...this.allNamed(name), machine]);
     this.#byId.set(machine.id.toLowerCase(), machine);
     this.#links.set(machine, new Map());
@@ -123,6 +124,17 @@ export class Links implements PodNetwork, Proxies {
   /** Returns the machines that have an address, or a name in lower case. */
   allNamed(name: string): readonly Machine[] {
     return this.#byName.get(name) ?? [];
+  }
+
+  /** Returns the addresses of a name in lower case, from the first of the asker's networks that has it, or else from any. */
+  addressesOf(name: string, asker: Machine): readonly string[] {
+    const machines = this.allNamed(name);
+    const named = machines.flatMap(({ attachments }) => attachments).filter(({ names }) => names.includes(name));
+    for (const { network } of asker.attachments) {
+      const found = named.filter((each) => each.network === network);
+      if (found.length > 0) return found.map(({ subnet }) => subnet.address);
+    }
+    return machines.map(({ address }) => address);
   }
 
   /** Returns the machine that `from` reaches under a name or address, or undefined if it is outside the cluster. */
@@ -140,7 +152,7 @@ export class Links implements PodNetwork, Proxies {
   get hostNames(): readonly (readonly [string, Machine])[] {
     return [...this.#byName]
       .map(([name, machines]) => [name, machines.at(-1)!] as const)
-      .filter(([name, { address }]) => name !== address);
+      .filter(([name, machine]) => !machine.hasAddress(name));
   }
 
   get hasStandIns(): boolean {

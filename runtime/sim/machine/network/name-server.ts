@@ -42,14 +42,16 @@ const encodeName = (name: string): Buffer =>
 /** Returns the data of each record, or undefined if the name does not exist. */
 function recordsFor(asker: Incarnation, { name, type }: Question): readonly Buffer[] | undefined {
   const reversed = /^([\d.]+)\.in-addr\.arpa$/.exec(name)?.[1];
-  const machines = asker.world.stateOf(linksOf).allNamed(reversed?.split('.').reverse().join('.') ?? name);
+  const links = asker.world.stateOf(linksOf);
+  const machines = links.allNamed(reversed?.split('.').reverse().join('.') ?? name);
   if (machines.length === 0) return undefined;
   if (reversed !== undefined) return type === recordTypes.pointer ? machines.map(({ id }) => encodeName(id)) : [];
   if (type !== recordTypes.address) return [];
+  const addresses = links.addressesOf(name, asker.machine);
   // Docker changes the order of replicas, which spreads the clients.
-  const first = machines.length > 1 ? asker.timing.below(machines.length) : 0;
-  const rotated = [...machines.slice(first), ...machines.slice(0, first)].slice(0, answersMax);
-  return rotated.map(({ address }) => Buffer.from(address.split('.').map(Number)));
+  const first = addresses.length > 1 ? asker.timing.below(addresses.length) : 0;
+  const rotated = [...addresses.slice(first), ...addresses.slice(0, first)].slice(0, answersMax);
+  return rotated.map((address) => Buffer.from(address.split('.').map(Number)));
 }
 
 /** Returns undefined if the query is malformed. */

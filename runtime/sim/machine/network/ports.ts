@@ -79,7 +79,7 @@ export class Ports<Socket extends BoundSocket> {
   /** Returns the code of the error if the socket cannot be bound. */
   bind(machine: Machine, port: number | string, socket: Socket, isShared = false): string | undefined {
     const { address } = socket;
-    if (!isLoopback(address) && address !== machine.address && !isShared) return 'EADDRNOTAVAIL';
+    if (!isLoopback(address) && !machine.hasAddress(address) && !isShared) return 'EADDRNOTAVAIL';
     const others = this.#at(machine, port);
     const conflicts = (other: Socket): boolean => overlap(socket, other) && !(isShared && this.#shared.has(other));
     if (others.some(conflicts)) return 'EADDRINUSE';
