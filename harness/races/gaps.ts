@@ -30,7 +30,7 @@ export const gapKinds = {
   },
   'lost-write': {
     reason: 'writes of a recorded visit could not be repeated, so their races are unknown',
-    remedy: 'Record the visit with ftest record. To pass without them, set --min-tested.',
+    remedy: 'Record the visit with ftest record. To accept an incomplete search, set --min-tested.',
   },
   'other-origins': {
     reason: 'the HAR file also has writing requests to these origins, which were not sent',

@@ -71,7 +71,7 @@ export class HarReplay {
     gaps.add(
       'lost-write',
       afterLostWrites.map((entry) => `the POST before ${requestNameOf(this.#recordedRequestOf(entry))}`),
-      `${this.#source.file} lacks a redirected POST, which ftest record would keep`,
+      `the recording ${this.#source.file} lacks a redirected POST, which ftest record would keep`,
     );
     return this.#reportMismatches(gaps);
   }
