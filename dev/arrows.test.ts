@@ -117,6 +117,10 @@ const realTimeModule = 'targets/real';
 
 /** Files in deterministic modules that may use specific forbidden names. */
 const realTimeAllowed: Readonly<Record<string, readonly string[]>> = {
+  // These only convert given dates.
+  'harness/options/value-types.ts': ['Date'],
+  'harness/races/har/repairs.ts': ['Date'],
+  'harness/spec/start-time.ts': ['Date'],
   'harness/run/real-time-driver.ts': ['setTimeout', 'clearTimeout', 'performance'],
   'harness/support/deadline.ts': ['setTimeout'],
   'harness/run/run.ts': ['performance', 'Date'],
