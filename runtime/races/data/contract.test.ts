@@ -214,6 +214,7 @@ describe.runIf(hasServers)("PostgreSQL's other data", () => {
       sql('CREATE DATABASE shop').then(() => inShop(`${create}; ${insert}`)),
     );
     expect(first).toEqual([{ table: 'seats', key: '[1]', after: { id: 1 } }]);
+    expect(server.data.schemas.map((tables) => tables.get('seats'))).toEqual([undefined, ['id']]);
     await server.data.advanceSequences({ db: { 'shop.public.seats_id_seq': '6' } });
     const second = await changesDuring(server, () => sql(`${create}; ${insert}`).then(() => inShop(insert)));
     expect(second.map(({ after }) => after)).toEqual([{ id: 1 }, { id: 7, '(database)': 'shop' }]);

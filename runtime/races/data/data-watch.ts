@@ -66,7 +66,7 @@ export class DataWatch {
   }
 
   get schemas(): readonly TableColumns[] {
-    return [...this.#stores.values()].flatMap(({ columns }) => columns ?? []);
+    return [...this.#stores.values()].flatMap(({ schemas }) => schemas ?? []);
   }
 
   /** By the database's node. */

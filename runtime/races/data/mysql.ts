@@ -109,8 +109,8 @@ export class MysqlStore implements Store {
     this.barrier = new MysqlBarrier(present, connect, () => this.#readSchema());
   }
 
-  get columns(): Store['columns'] {
-    return this.#schema?.columns;
+  get schemas(): NonNullable<Store['schemas']> {
+    return this.#schema === undefined ? [] : [this.#schema.columns];
   }
 
   get idColumns(): Store['idColumns'] {

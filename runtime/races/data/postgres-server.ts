@@ -68,6 +68,10 @@ export class PostgresServer implements Store {
     this.#main = main;
   }
 
+  get schemas(): NonNullable<Store['schemas']> {
+    return this.#stores.flatMap(({ schemas }) => schemas);
+  }
+
   get idColumns(): Store['idColumns'] {
     return Object.assign({}, ...this.#stores.toReversed().map(({ idColumns }) => idColumns));
   }

@@ -98,8 +98,8 @@ export class PostgresStore {
     this.barrier = new PostgresBarrier(present, () => this.#readTables());
   }
 
-  get columns(): Store['columns'] {
-    return this.#schema?.columns;
+  get schemas(): NonNullable<Store['schemas']> {
+    return this.#schema === undefined ? [] : [this.#schema.columns];
   }
 
   get idColumns(): Store['idColumns'] {

@@ -7,8 +7,8 @@ import type { StoredCode } from './stored-code.ts';
 /** The part of `races` that depends on the kind of database. */
 export interface Store {
   readonly idColumns: DataRules['idColumns'];
-  /** The same object for as long as the schema is unchanged. Absent if the database has no tables. */
-  readonly columns?: TableColumns | undefined;
+  /** Each is the same object for as long as it is unchanged. Absent if the database has no tables. */
+  readonly schemas?: readonly TableColumns[];
   /** Remembers the committed data. It must not block the application or the test. */
   mark(): Promise<void>;
   /** Remembers the rows that expire, so that `changes` has them even if they are gone by then. */
