@@ -43,7 +43,9 @@ async function interruptionOrders(
 async function interleavings(pair: Pair, serial: SerialRuns): Promise<readonly StagedOrder[]> {
   const { form, expectsOnce } = pair;
   const orders: StagedOrder[] = [];
-  for (const first of form === 'pair' ? [0, 1] : [0]) {
+  // A clean-up shows its harm most plainly if it runs while the request is held.
+  const starters = pair.first.job?.precedesTrigger ? [1, 0] : [0, 1];
+  for (const first of form === 'pair' ? starters : [0]) {
     const { brokenRules } = await serial.inOrder([first, 1 - first]);
     if (brokenRules !== undefined || expectsOnce) orders.unshift({ ...orderOf(), first });
     orders.push(...ordersOf(first, await serial.statementsOf(first), await serial.statementsOf(1 - first)));

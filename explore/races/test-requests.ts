@@ -47,6 +47,8 @@ export interface JobFacts extends AwaitedJob, Pick<RaceJob, 'kind'> {
   /** The queue library that has delivered it. */
   readonly library: string | undefined;
   readonly hasTaskName: boolean;
+  /** Whether it starts so often that it does so during any hold of a request. */
+  readonly isFrequent: boolean;
   /** Whether its trigger causes another job that begins in the same way. */
   readonly hasTwin: boolean;
 }

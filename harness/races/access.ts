@@ -139,7 +139,7 @@ export function withoutWritesTo<Each extends Access>(access: Each, tables: reado
   if (writes.length === access.writes.length) return access;
   return {
     ...access,
-    reads: [...access.reads, ...access.writes],
+    reads: [...access.writes, ...access.reads],
     writes,
     commits: access.commits && writes.length > 0,
   };

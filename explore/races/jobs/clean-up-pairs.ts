@@ -17,11 +17,9 @@ function earlyWritesOf({ statements }: TestRequest): readonly string[] {
   return resourcesOf(commits.slice(0, -1).filter(({ queue }) => queue === undefined)).writes;
 }
 
-const isPoll = ({ job }: TestJob, { sites }: Background): boolean => sites.includes(job.entry.site);
-
 /** Returns the job's next run before the request, in which it need not find any work. */
 function runBefore(tick: TestJob, trigger: TestRequest, background: Background): TestJob {
-  const isDistant = tick.job.command === undefined && !isPoll(tick, background);
+  const isDistant = tick.job.command === undefined && !background.sites.includes(tick.job.entry.site);
   return {
     ...tick,
     index: trigger.index,
@@ -40,10 +38,9 @@ function runBefore(tick: TestJob, trigger: TestRequest, background: Background):
  */
 export function cleanUpPairsOf(test: RecordedTest, others: readonly Pair[], keepsAll: boolean): readonly Pair[] {
   const { jobs, idleTicks, requests, background } = test;
-  // A frequent poller that has work meets such a request in the form `job`.
-  const isFrequent = (job: TestJob): boolean => isPoll(job, background) && background.pollMs > 0;
-  const working = jobs.filter((each) => each.job.isPeriodic && !isFrequent(each));
-  const ticks = groupBy([...idleTicks, ...working], ({ name, job }) => `${name} ${job.entry.site}`);
+  // A frequent poller meets such a request in the form `job`.
+  const periodic = [...idleTicks, ...jobs].filter(({ job }) => job.isPeriodic && !job.isFrequent);
+  const ticks = groupBy(periodic, ({ name, job }) => `${name} ${job.entry.site}`);
   const writing = requests.filter(({ isWriting }) => isWriting);
   return [...ticks.values()].flatMap((runs) => {
     const tick = runs[0]!;

@@ -92,6 +92,16 @@ const entryFieldsOf = (
   };
 };
 
+/** Somewhat less than the longest hold. */
+const frequentMsMax = 2300;
+
+function startsFrequently({ node, entry }: WorkUnit, units: readonly WorkUnit[]): boolean {
+  const runs = units.filter((each) => each.stop === 0 && each.node === node && each.entry === entry);
+  // The first runs may have had work.
+  const [earlier, later] = runs.slice(-2);
+  return later !== undefined && later.arrivedMs - earlier!.arrivedMs <= frequentMsMax;
+}
+
 function factsOf(
   runs: readonly WorkUnit[],
   { trigger, units, activity }: WatchedRequest,
@@ -124,6 +134,7 @@ function factsOf(
     trigger,
     kind,
     library: tasks[0]?.library,
+    isFrequent: surroundings.pollSites.includes(entry) && startsFrequently(unit, units),
     hasTaskName: taskNameOf(unit) !== undefined,
     hasTwin: similar.some((each) => each.stop === stop && each.skip > unit.skip),
   };
