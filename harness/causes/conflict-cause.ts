@@ -19,8 +19,13 @@ function subjectOf(early: Step, late: Step): string {
 }
 
 /** A script, a function, or a call of another service is only presumed to write. */
-const verbOf = (step: Step): string =>
-  isRead(step) ? 'reads' : (effectOf(step)?.verb ?? 'select') === 'select' ? 'uses' : 'writes to';
+function verbOf(step: Step, other: Step): string {
+  const { reads = [], writes = [] } = step;
+  const writesElsewhere = overlaps(reads, tablesOf(other)) && !overlaps(writes, tablesOf(other));
+  if (isRead(step)) return 'reads';
+  if ((effectOf(step)?.verb ?? 'select') === 'select') return 'uses';
+  return writesElsewhere ? 'reads' : 'writes to';
+}
 
 /** Says which of the two statements came first. */
 function orderOf({ failing, early, late, rival }: Conflict, draft: CauseDraft): string {
@@ -30,8 +35,8 @@ function orderOf({ failing, early, late, rival }: Conflict, draft: CauseDraft): 
   const action =
     commit && endOf(late) <= endOf(early)
       ? `commits its write to ${pronoun} ${draft.refer(late, rival, commit)}`
-      : `${verbOf(late)} ${pronoun} ${draft.refer(late, rival)}`;
-  return `${one} ${verbOf(early)} ${subject} ${draft.refer(early)} before ${draft.senderOf(late)} ${action}`;
+      : `${verbOf(late, early)} ${pronoun} ${draft.refer(late, rival)}`;
+  return `${one} ${verbOf(early, late)} ${subject} ${draft.refer(early)} before ${draft.senderOf(late)} ${action}`;
 }
 
 function describePattern(

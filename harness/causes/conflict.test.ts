@@ -71,6 +71,11 @@ describe('a conflict', () => {
     expect(causeOfOvertaking(own, [write], unanswered(own))).toBeUndefined();
   });
 
+  test('says that a write only reads the table of its subquery', () => {
+    const own = sql(0, 'DELETE FROM carts WHERE id NOT IN (SELECT cart FROM items)');
+    expect(causeOfOvertaking(own, [insert(1, 'items')], own).summary).toContain('request 1 reads items (a)');
+  });
+
   test('names the commit if the write precedes the read', () => {
     expect(causeOf({ failing: [begin, write, stale, commit], swapped: [begin, write, commit, fresh] })).toMatchObject({
       summary: 'Cause: request 1 reads accounts (b) before request 2 commits its write to it (a, c).',
