@@ -1,6 +1,7 @@
 /** The notes that name a declaration with which a finding would pass. They never change a verdict. */
 
 import { allowances } from '../../checkers/serial/allowances/allowances.ts';
+import type { UsualReplies } from '../../checkers/serial/allowances/hidden-refusals.ts';
 import type { Anomaly } from '../../checkers/serial/compare.ts';
 import type { Reply } from '../../checkers/serial/outcome.ts';
 import type { JobFault } from '../../harness/races/jobs.ts';
@@ -15,9 +16,10 @@ export const hiddenRefusalNote = {
 };
 
 /** Returns the run with a refusal for each reply that has more words such as `error` than usual, or undefined if none has. */
-export function withComplaintsRefused(run: Run, usualReplies: readonly (readonly Reply[])[]): Run | undefined {
+export function withComplaintsRefused(run: Run, usualReplies: readonly UsualReplies[]): Run | undefined {
   const replies = run.replies.map((reply, index): Reply | null => {
-    const complains = usualReplies[index]!.every(({ complaints = 0 }) => (reply?.complaints ?? 0) > complaints);
+    const { asFirst } = usualReplies[index]!;
+    const complains = asFirst.every(({ complaints = 0 }) => (reply?.complaints ?? 0) > complaints);
     return reply?.kind === 'ok' && complains ? { ...reply, kind: 'refused' } : reply;
   });
   return replies.some((reply, index) => reply !== run.replies[index]) ? { ...run, replies } : undefined;

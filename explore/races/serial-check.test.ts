@@ -44,6 +44,19 @@ describe('a request without an effect', () => {
     expect(outcomeOf(await search({ requests }))).toBe(outcome);
   });
 
+  test.for([
+    [reply(200, { created: true }), reply(200, { created: false })],
+    [reply(200, { id: 1, bonus: 5 }), reply(200, { id: 1 })],
+    [{ ...redirect, location: '/welcome' }, redirect],
+  ])('has no such excuse if its reply is that of any second request: %j', async ([first, later]) => {
+    const deposit = post('/deposits', function* () {
+      const isFirst = yield* claim('customers');
+      yield* write('accounts', (yield* read('accounts')) + 10);
+      return isFirst ? first : later;
+    });
+    expect(outcomeOf(await search({ requests: [deposit] }))).toBe('state in accounts.value');
+  });
+
   test('gets only a hint for words such as "error" in its page', async () => {
     const requests = [post('/deposits', () => optimisticDeposit({ ...formAgain, complaints: 1 }, formAgain))];
     const results = await search({ requests });
@@ -209,6 +222,17 @@ describe('webhooks', () => {
     expect(results.findings).toMatchObject([
       { kind: 'state', form: 'webhook', places: ['accounts.value'], order: { holds: [] } },
     ]);
+  });
+
+  test('an expiring counter may count a second delivery, unless it is the only effect', async () => {
+    const outcomeWith = async (handle) =>
+      outcomeOf(await search({ requests: [post('/deposits', handle)], webhooks, lifetimesMs }), 'webhook');
+    function* limited() {
+      yield* add('hits');
+      yield* claim('accounts');
+    }
+    expect(await outcomeWith(limited)).toBe('passed');
+    expect(await outcomeWith(() => add('hits'))).toBe('state in hits.value');
   });
 
   test.for([400, 401, 403, 406, 422])('a refusal with %i may be due to an expired signature', async (status) => {

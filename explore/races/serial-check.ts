@@ -1,6 +1,7 @@
 /** Checks one run against the serial runs of its pair. A run that equals any of them passes, so the cheapest come first. */
 
 import { allowances } from '../../checkers/serial/allowances/allowances.ts';
+import type { UsualReplies } from '../../checkers/serial/allowances/hidden-refusals.ts';
 import {
   type Anomaly,
   checkConcurrent,
@@ -9,7 +10,7 @@ import {
   checkRetried,
 } from '../../checkers/serial/compare.ts';
 import { type DataRules, ignoring } from '../../checkers/serial/generated-values.ts';
-import { isAboutData, type Reply } from '../../checkers/serial/outcome.ts';
+import { isAboutData } from '../../checkers/serial/outcome.ts';
 import type { RaceFinding, RaceOrder } from '../../harness/races/results.ts';
 import type { Statement } from '../../harness/races/trial.ts';
 import { siteNamesOf } from '../../harness/recording/site-names.ts';
@@ -103,14 +104,14 @@ export class SerialCheck {
     return { ...anomaly, counted, notes: mayBeRefusal ? [hiddenRefusalNote] : [] };
   }
 
-  /** Returns the replies that each request gets if it runs first. The retry after a crash has no usual reply. */
-  async #usualReplies(): Promise<readonly (readonly Reply[])[] | undefined> {
+  /** The retry after a crash has no usual reply. */
+  async #usualReplies(): Promise<readonly UsualReplies[] | undefined> {
     const { form, first, second } = this.#pair;
     if (form === 'crash') return undefined;
     const [forward, backward] = [await this.#serial.inOrder([0, 1]), await this.#serial.inOrder([1, 0])];
     return [
-      [forward.replies[0]!, first.reply],
-      [backward.replies[1]!, second.reply],
+      { asFirst: [forward.replies[0]!, first.reply], asSecond: backward.replies[0]! },
+      { asFirst: [backward.replies[1]!, second.reply], asSecond: forward.replies[1]! },
     ];
   }
 

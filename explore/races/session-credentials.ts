@@ -13,9 +13,10 @@ const credentialHeader = /^(?:authorization|cookie)$/i;
 const presents = ({ request }: TestRequest, value: string): boolean =>
   request.headers.some(([name, text]) => credentialHeader.test(name) && text.includes(value));
 
-function credentialsOf({ values }: TestRequest, followers: readonly TestRequest[]): readonly IssuedCredential[] {
-  return Object.entries(values).flatMap(([path, value]) => {
-    if (!path.startsWith('reply')) return [];
+/** A reply may only renew the request's own cookie, which a row then stores as its owner. */
+function credentialsOf(request: TestRequest, followers: readonly TestRequest[]): readonly IssuedCredential[] {
+  return Object.entries(request.values).flatMap(([path, value]) => {
+    if (!path.startsWith('reply') || presents(request, value)) return [];
     const next = followers.find((each) => presents(each, value));
     if (next === undefined && !path.startsWith('reply cookie')) return [];
     const hash = createHash('sha256').update(value).digest();

@@ -172,7 +172,7 @@ export const gapKinds = {
     remedy: 'If a repetition does less harm than a loss, send it first.',
   },
   'queue-data': {
-    reason: 'this bookkeeping of queues and deliveries was not compared',
+    reason: 'this bookkeeping of queues was not compared',
     remedy: useAudit,
   },
   'unused-webhooks': {

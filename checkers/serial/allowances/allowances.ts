@@ -11,7 +11,7 @@ import { balancesOf } from '../balances.ts';
 import { briefTablesOf } from '../expiry.ts';
 import { ignoring } from '../generated-values.ts';
 import { withLearnedValues } from '../learning.ts';
-import { attemptCountersOf, countersOfBoth } from './attempt-counters.ts';
+import { attemptCountersOf, countersBesideWork, countersOfBoth } from './attempt-counters.ts';
 import { columnsNamingNodes, leaseCountersOf } from './claims.ts';
 import { withHiddenRefusals } from './hidden-refusals.ts';
 import { hasSkippedRun, laterDatesIn, mayRunOnEachNode, showsAllTasks } from './job-runs.ts';
@@ -91,7 +91,7 @@ export const allowances = {
     rule: briefTablesOf,
   },
   countedAttempts: {
-    difference: 'The count of a refused or interrupted request, or of a second delivery',
+    difference: 'The count of a refused or interrupted request',
     evidence: {
       observed:
         'An expiring key rises by one or stores the time of each request, or a refused request of the test has counted there. A lost count is still a finding.',
@@ -101,11 +101,20 @@ export const allowances = {
     recognize: attemptCountersOf,
     rule: countersOfBoth,
   },
+  countedDeliveries: {
+    difference: "The count of a webhook's second delivery",
+    evidence: {
+      observed:
+        'The previous rule recognizes the counter, and a request that counts there also changes other data, or is refused.',
+    },
+    gaps: ['counted-attempts'],
+    rule: countersBesideWork,
+  },
   spareSessions: {
     difference: 'A spare or lost session, after a request is sent twice or interrupted',
     evidence: {
       observed:
-        "The reply has the row's random id as a cookie or a later credential, the row expires or is read first by the next request, and no other table refers to it. A session beyond a limit, from a single-use link, or from a rotated token is still a finding.",
+        "The reply has the row's random id as a new cookie, or as a token for `Authorization`. The row expires, holds a future time, or is read first by the next request, and no other table refers to it. A session beyond a limit, from a single-use link, or from a rotated token is still a finding.",
       library: `The table has the columns of a session store (${namesOf(sessionStores)}).`,
     },
     gaps: ['spare-sessions'],
@@ -116,7 +125,7 @@ export const allowances = {
     difference: 'A request without any effect, despite a successful status',
     evidence: {
       observed:
-        'Its reply has another form than usual: a page instead of a redirect, another target, or other JSON fields. It remains a `reply` finding.',
+        'Its reply is a page instead of a redirect, or has a target or JSON fields that it has in no serial order. It remains a `reply` finding.',
       declared: "The target's `isRefusal` returns true.",
     },
     gaps: [],

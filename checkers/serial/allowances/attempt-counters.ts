@@ -66,6 +66,19 @@ export function attemptCountersOf(requests: readonly ObservedRequest[]): readonl
   return [...new Set(places)];
 }
 
+/** Returns the counters that may limit some other work. A count that is the only effect of its requests is their purpose. */
+export function countersBesideWork(
+  counters: readonly string[],
+  requests: readonly ObservedRequest[],
+): readonly string[] {
+  return counters.filter((counter) => {
+    const counts = ({ table }: Change): boolean => isWithin(counter, table);
+    return requests.some(
+      ({ changes, reply }) => changes.some(counts) && (reply.kind === 'refused' || !changes.every(counts)),
+    );
+  });
+}
+
 interface CountingRuns {
   /** A run in which one of two requests has failed. */
   readonly run: Effects;

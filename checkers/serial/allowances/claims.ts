@@ -55,7 +55,7 @@ export function leaseCountersOf({ statements, changes }: Job, background: readon
   });
 }
 
-/** Returns the columns that hold the name of one of the nodes, alone or with a suffix such as a process id. */
+/** Returns the columns with the name of one of the nodes as a word in their text, as in `worker1:42`. */
 export function columnsNamingNodes(changes: readonly Change[], nodes: readonly string[]): readonly string[] {
   const namesNode = (value: unknown): boolean =>
     typeof value === 'string' && !/^[[{]/.test(value) && nodes.some((node) => value.split(/\W/).includes(node));

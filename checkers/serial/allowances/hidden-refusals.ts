@@ -2,6 +2,13 @@
 
 import type { Json, Outcome, Reply } from '../outcome.ts';
 
+/** The replies to one request in serial runs. */
+export interface UsualReplies {
+  /** Those that it gets if it runs first, with different seeds. */
+  readonly asFirst: readonly Reply[];
+  readonly asSecond: Reply;
+}
+
 const withoutIds = (location = ''): string => location.replace(/[\w-]+/g, (part) => (/\d/.test(part) ? '*' : part));
 
 /** Returns the names of an object's fields. A flag counts with its value only if the object has no data that it could describe. */
@@ -16,21 +23,21 @@ function departsFrom(usual: readonly (string | undefined)[], value: string | und
   return new Set(usual).size === 1 && usual[0] !== undefined && value !== undefined && value !== usual[0];
 }
 
-/** @param usual The replies that the request gets if it runs first, in runs with different seeds. */
-function looksRefused({ kind, status, body, location }: Reply, usual: readonly Reply[]): boolean {
-  if (kind !== 'ok' || usual.some((each) => each.kind !== 'ok')) return false;
-  const usualForms = usual.map((each) => formOf(each.body));
-  if (departsFrom(usualForms, formOf(body))) return true;
-  if (!usual.every((each) => each.location !== undefined && Number(each.status) >= 300)) return false;
+/** The form or target that any second request gets, such as `created: false`, may well belong to a success. */
+function looksRefused({ kind, status, body, location }: Reply, { asFirst, asSecond }: UsualReplies): boolean {
+  if (kind !== 'ok' || asFirst.some((each) => each.kind !== 'ok')) return false;
+  const usualForms = asFirst.map((each) => formOf(each.body));
+  if (departsFrom(usualForms, formOf(body))) return formOf(body) !== formOf(asSecond.body);
+  if (!asFirst.every((each) => each.location !== undefined && Number(each.status) >= 300)) return false;
   if (location === undefined) return status === 200 && body === undefined;
-  const usualTargets = usual.map((each) => withoutIds(each.location));
-  return departsFrom(usualTargets, withoutIds(location));
+  const usualTargets = asFirst.map((each) => withoutIds(each.location));
+  return departsFrom(usualTargets, withoutIds(location)) && withoutIds(location) !== withoutIds(asSecond.location);
 }
 
 /** Returns the run with such replies as refusals, or undefined if it has none. */
 export function withHiddenRefusals<Run extends Outcome>(
   run: Run,
-  usualReplies: readonly (readonly Reply[])[],
+  usualReplies: readonly UsualReplies[],
 ): Run | undefined {
   const replies = run.replies.map((reply, index): Reply | null =>
     reply !== null && looksRefused(reply, usualReplies[index]!) ? { ...reply, kind: 'refused' } : reply,

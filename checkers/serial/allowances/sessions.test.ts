@@ -16,6 +16,15 @@ test.each([
   ['a row that the credential does not name', [expiring], encrypted, false],
   ["a library's row", [{ table: 't', after: { sid: id, sess: {}, expire: 0 } }], encrypted, true],
   ['a row to which another refers', [expiring, { table: 'items', after: { cart: id } }], cookie, false],
+  [
+    'the same with another key',
+    [
+      { ...expiring, key: '[7]' },
+      { table: 'items', after: { cart: id } },
+    ],
+    cookie,
+    false,
+  ],
 ])('%s', (_, changes, credential, isSession) => {
   expect(sessionTablesOf([{ changes, context, credentials: [credential] }], exactRules)).toEqual(
     isSession ? ['t'] : [],

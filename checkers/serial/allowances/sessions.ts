@@ -30,22 +30,25 @@ function hasExpiry({ expires, after = {} }: Change, { context: { endMs } }: Effe
   return expires === true || Object.values(after).some((value) => isTime(value) && isLater(String(value)));
 }
 
-/** Whether the request has handed out a credential that stands for the new row. */
-function hasCredential(change: Change, request: IssuingRequest): boolean {
-  const ids = longTextsIn(change.after);
-  return request.credentials.some(
-    ({ spellings, firstReads }) =>
-      ids.some((id) => spellings.some((spelling) => spelling.includes(id))) &&
-      (hasExpiry(change, request) || firstReads.includes(change.table)),
-  );
+/** Returns the ids of a new row that the request has handed out as credentials. */
+function issuedIdsOf(change: Change, request: IssuingRequest): readonly string[] {
+  const spellings = request.credentials
+    .filter(({ firstReads }) => hasExpiry(change, request) || firstReads.includes(change.table))
+    .flatMap((credential) => credential.spellings);
+  return longTextsIn(change.after).filter((id) => spellings.some((spelling) => spelling.includes(id)));
 }
 
 /** A cookie may also name a user or a cart, to which other data belongs. */
-function isReferredTo({ table, key = '' }: Change, requests: readonly Effects[], { idColumns }: DataRules): boolean {
+function isReferredTo(
+  { table, key = '' }: Change,
+  issuedIds: readonly string[],
+  requests: readonly Effects[],
+  { idColumns }: DataRules,
+): boolean {
   const hasForeignKey = Object.entries(idColumns).some(
     ([place, id]) => id.table === table && !place.startsWith(`${table}.`),
   );
-  const ids: readonly string[] = key.match(longText) ?? [];
+  const ids = [...issuedIds, ...(key.match(longText) ?? [])];
   const refers = (other: Change): boolean =>
     other.table !== table && longTextsIn(other.after).some((text) => ids.includes(text));
   return hasForeignKey || requests.some(({ changes }) => changes.some(refers));
@@ -56,8 +59,9 @@ export function sessionTablesOf(requests: readonly IssuingRequest[], rules: Data
   for (const request of requests.filter(({ credentials }) => credentials.length > 0)) {
     for (const change of request.changes.filter(isNew)) {
       if (isSessionTable.has(change.table)) continue;
+      const ids = issuedIdsOf(change, request);
       if (hasSchemaOf(sessionStores, change)) isSessionTable.set(change.table, true);
-      else if (hasCredential(change, request)) isSessionTable.set(change.table, !isReferredTo(change, requests, rules));
+      else if (ids.length > 0) isSessionTable.set(change.table, !isReferredTo(change, ids, requests, rules));
     }
   }
   return [...isSessionTable].flatMap(([table, isSession]) => (isSession ? table : []));

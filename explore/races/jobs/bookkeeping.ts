@@ -55,7 +55,7 @@ export function rulesFor(test: RecordedTest, pair: Pair): DataRules {
   const isWebhook = first.job === undefined;
   const ofLeases = fault === undefined ? [] : leaseCountersOf(test);
   const own = [...new Set([...jobs.flatMap((job) => workerNamesOf(job, nodes)), ...ofLeases])];
-  const counters = isWebhook ? attemptCounters : [];
+  const counters = isWebhook ? allowances.countedDeliveries.rule(attemptCounters, test.requests) : [];
   const ofRareJobs = fault === undefined ? [] : outputsOfRareJobs(test, pair);
   gaps.add('queue-data', [...libraries, ...own]);
   gaps.add('counted-attempts', counters).add('other-jobs-data', ofRareJobs);
