@@ -8,7 +8,7 @@ import { parseHistory } from '../../history/read.ts';
 import { renderJunitError } from '../../reports/ci/junit.ts';
 import type { Session } from '../progress.ts';
 import { perform } from '../runs/perform.ts';
-import { createStoredRun, type StoreOptions } from '../runs/stored-run.ts';
+import { createStoredRun, maskAborted, type StoreOptions } from '../runs/stored-run.ts';
 import { storedCommandOf } from './shrink-finding.ts';
 
 /** A run of a search that ended in an error instead of a verdict. */
@@ -58,6 +58,7 @@ export class AbortedRuns {
       if (recording === undefined) await perform(spec, registry, run, session.signal).catch(() => {});
       if (recording?.history) for (const op of parseHistory(recording.history).ops()) run.record(op);
       for (const line of recording?.logs ?? []) run.log(...line);
+      maskAborted(run, spec);
       run.close();
       run.writeFile('junit.xml', renderJunitError(spec, new Error(reason)));
       if (spec.schedule !== undefined) run.writeFile('schedule.yaml', scheduleOf(spec));

@@ -22,7 +22,7 @@ import type { Parts } from '../spec/parts.ts';
 import { prepareTest, type SpecFields } from '../spec/prepare-test.ts';
 import { perform, type TestedRun } from './perform.ts';
 import { reportedToJunit } from './runs-results.ts';
-import { createStoredRun, explainerOfWholeRun, store, withMessagesNearViolation } from './stored-run.ts';
+import { createStoredRun, explainerOfWholeRun, maskAborted, store, withMessagesNearViolation } from './stored-run.ts';
 import { checkStore, checkWritable } from './writable.ts';
 
 const manyRunsFields = ['runs', 'forMs', 'shard', 'queue', 'keepGoing'] as const;
@@ -118,6 +118,7 @@ async function runOnce(session: Session, fields: object): Promise<TestedRun> {
       folder?.discard();
       throw error;
     }
+    if (folder !== undefined) maskAborted(folder, spec);
     throw reportedToJunit(error, spec, options.junit, folder && join(folder.path, 'junit.xml'));
   } finally {
     follower?.stop();

@@ -1,14 +1,18 @@
 /** Stores a run: its history while it runs, and then its results and reports. */
 
+import { readFileSync } from 'node:fs';
 import { type Results, reproduceCommand } from '../../harness/results/results.ts';
 import type { Journal } from '../../harness/run/interfaces.ts';
 import { MemoryJournal, unrecorded } from '../../harness/run/memory-journal.ts';
+import type { Mask } from '../../harness/secrets/encoded-values.ts';
 import { maskedHistory, maskedResults } from '../../harness/secrets/run-secrets.ts';
 import { maskCredentials, maskOutput, maskSecrets, withOutputMasked } from '../../harness/secrets/secrets.ts';
 import { maskedSpec } from '../../harness/secrets/spec-secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import type { History } from '../../history/history.ts';
+import { parseHistory } from '../../history/read.ts';
 import { failuresOf } from '../../reports/application/failures.ts';
 import { isApplicationRun } from '../../reports/application/run-text.ts';
 import { renderJunit } from '../../reports/ci/junit.ts';
@@ -52,7 +56,10 @@ export async function rerunStored(
   explainer?: Explainer,
 ): Promise<TestedRun> {
   const run = createStoredRun(spec, options, origin);
-  const performed = await perform(spec, registry, explainer?.watching(run) ?? run);
+  const performed = await perform(spec, registry, explainer?.watching(run) ?? run).catch((error) => {
+    maskAborted(run, spec);
+    throw error;
+  });
   const outcome = (await explainer?.explain(performed, run, registry)) ?? performed;
   return store(run, await withMessagesNearViolation(outcome, registry, new AbortController().signal), options);
 }
@@ -112,18 +119,40 @@ export function createStoredRun(spec: TestSpec, options: StoreOptions, { command
   return run;
 }
 
+/** A simulated state machine has neither an environment nor traffic. */
+const mayLearnSecrets = ({ runtime, simulator }: TestSpec): boolean =>
+  !capabilitiesOf(runtime).deterministic || simulator !== undefined;
+
+function maskLogsAndOrigin(run: StoredRun, spec: TestSpec, mask: Mask): void {
+  run.editLogs(mask);
+  const origin = { ...run.origin, spec: maskedSpec(spec), commandLine: maskSecrets(run.origin.commandLine) };
+  run.writeFile('test.json', `${JSON.stringify(origin, null, 2)}\n`);
+}
+
+function maskHistoryFile(run: StoredRun, { isScenario }: TestSpec, exact: History): History {
+  const history = maskedHistory(exact, isScenario);
+  if (history !== exact) run.replaceHistory(history.ops());
+  return history;
+}
+
+/** Like `maskRecorded`, for a run that has ended in an error. */
+export function maskAborted(run: StoredRun, spec: TestSpec): void {
+  if (!mayLearnSecrets(spec)) return;
+  try {
+    maskLogsAndOrigin(run, spec, maskOutput);
+    if (run.digest().lines > 0) maskHistoryFile(run, spec, parseHistory(readFileSync(run.historyPath, 'utf8')));
+  } catch {
+    // A failure of the store must not hide the run's own error, which may be a full disk.
+  }
+}
+
 /** Masks the secrets that became known after a file had been written, and returns the run as it may be shown. */
 function maskRecorded(run: StoredRun, outcome: TestedRun): TestedRun {
   const { spec, results, messages, applicationTrace } = outcome;
-  const history = maskedHistory(outcome.history, spec.isScenario);
-  if (history !== outcome.history) run.replaceHistory(history.ops());
-  // A simulated state machine has neither an environment nor traffic.
-  if (capabilitiesOf(spec.runtime).deterministic && spec.simulator === undefined && history === outcome.history)
-    return outcome;
+  const history = maskHistoryFile(run, spec, outcome.history);
+  if (!mayLearnSecrets(spec) && history === outcome.history) return outcome;
   // A trace quotes log lines, in which it also masks values by their names.
-  run.editLogs(results.trace === undefined ? maskOutput : maskCredentials);
-  const origin = { ...run.origin, spec: maskedSpec(spec), commandLine: maskSecrets(run.origin.commandLine) };
-  run.writeFile('test.json', `${JSON.stringify(origin, null, 2)}\n`);
+  maskLogsAndOrigin(run, spec, results.trace === undefined ? maskOutput : maskCredentials);
   return {
     ...outcome,
     history,

@@ -54,6 +54,24 @@ test.each(['passes', 'fails'])('a scenario that %s leaves no credential, and can
   });
 });
 
+test.each(['an error', 'an interrupt'])('a run that ends in %s leaves no credential', async (end) => {
+  const interrupt = new AbortController();
+  const workload = defineScenario('visit', async ({ url }) => {
+    const body = JSON.stringify({ password: `canary-${end.length}-ended` });
+    await (await fetch(url('n1'), { method: 'POST', body })).json();
+    if (end === 'an error') url('no-such-node');
+    interrupt.abort();
+    await new Promise((resolve) => setTimeout(resolve, 1000));
+  });
+  const ended = run(
+    { target, workload, runtime: 'sim', nodes: 1, seed: end.length, store, source: false },
+    interrupt.signal,
+  );
+  await (end === 'an error' ? expect(ended).rejects.toThrow() : ended);
+  expect(readFileSync(join(store, 'latest/nodes/n1.log'), 'utf8')).toContain('saw *** *** ***');
+  expectNoSecret({ store: join(store, 'latest') });
+});
+
 test('an upgrade leaves no secret, even if only its plan reveals that it is one', async () => {
   const upgrade = { nemesis: ['upgrade'], upgradeTo: 'login=canary-new2', nodes: 2, timeLimitMs: 2000, rate: 2 };
   const { results } = await run({ target, workload: 'echo', runtime: 'sim', seed: 1, store, ...upgrade });

@@ -1,7 +1,7 @@
 /** Finds secrets inside encoded text. It decodes the text, because a value has too many spellings to register them all. */
 
 import { orUndefined } from '../support/or-undefined.ts';
-import { secretMask } from './value-mask.ts';
+import { secretLengthMin, secretMask } from './value-mask.ts';
 
 export type Mask = (text: string) => string;
 
@@ -10,6 +10,8 @@ const fromHex = (digits: string): string => String.fromCharCode(Number.parseInt(
 
 const withoutPercents = (word: string): string =>
   word.replace(/(?:%[\da-f]{2})+/gi, (escapes) => orUndefined(() => decodeURIComponent(escapes)) ?? escapes);
+
+const escapeStart = /[%+\\&]|''/;
 
 /** The escapes of URLs, forms, string literals, HTML, and SQL. */
 const unescapers: readonly ((word: string) => string)[] = [
@@ -26,7 +28,7 @@ const unescapers: readonly ((word: string) => string)[] = [
 
 /** A word that contains a secret also loses its other escapes, except those of control characters. */
 function maskEscaped(word: string, mask: Mask): string {
-  if (!/[%+\\&']/.test(word)) return word;
+  if (word.length < secretLengthMin || !escapeStart.test(word)) return word;
   for (const unescaped of unescapers) {
     const plain = unescaped(word);
     if (plain !== word && mask(plain) !== plain) word = mask(plain).replace(/\p{Cc}/gu, encodeURIComponent);
@@ -34,21 +36,27 @@ function maskEscaped(word: string, mask: Mask): string {
   return word;
 }
 
-/** Other letters may precede the encoded part, so each alignment is tried. Ordinary words are not decoded. */
-function decodingsOf(digits: string): readonly string[] {
-  const decode = (encoding: BufferEncoding, offsets: readonly number[]): string[] =>
-    offsets.map((offset) => Buffer.from(digits.slice(offset), encoding).toString());
-  const [, prefix] = /^(0?x|)[\da-f]{12,}$/i.exec(digits) ?? [];
-  if (prefix !== undefined) return decode('hex', [prefix.length]);
-  return /.[A-Z]/.test(digits) && /[a-z]/.test(digits) ? decode('base64', [0, 1, 2, 3]) : [];
+// V8 overflows its stack if `{8,}` matches several megabytes, but not if `*` does.
+const hexDigits = /[\da-f]{12}[\da-f]*/gi;
+const base64Digits = /[\w+/-]{8}[\w+/-]*={0,2}/g;
+
+/** Other digits may precede the encoded part, so each alignment is tried. */
+const alignments = { hex: [0, 1], base64: [0, 1, 2, 3] } as const;
+
+const isOrdinaryWord = (digits: string): boolean => !/.[A-Z]/.test(digits) || !/[a-z]/.test(digits);
+
+function maskEncoded(digits: string, encoding: keyof typeof alignments, mask: Mask): string {
+  const plain = alignments[encoding].map((offset) => Buffer.from(digits.slice(offset), encoding).toString()).join('\n');
+  return mask(plain) === plain ? digits : secretMask;
 }
 
 /** Extends a mask to escaped values, and to Base64 and hexadecimal text, which it replaces as a whole. */
 export const withEncodings =
   (mask: Mask): Mask =>
-  (text) =>
-    mask(text)
-      .replace(/\S{6,}/g, (word) => maskEscaped(word, mask))
-      .replace(/[\w+/-]{8,}={0,2}/g, (digits) =>
-        decodingsOf(digits).some((plain) => mask(plain) !== plain) ? secretMask : digits,
-      );
+  (text) => {
+    const masked = mask(text);
+    const unescaped = escapeStart.test(masked) ? masked.replace(/\S+/g, (word) => maskEscaped(word, mask)) : masked;
+    return unescaped
+      .replace(base64Digits, (digits) => (isOrdinaryWord(digits) ? digits : maskEncoded(digits, 'base64', mask)))
+      .replace(hexDigits, (digits) => maskEncoded(digits, 'hex', mask));
+  };

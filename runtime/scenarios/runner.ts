@@ -11,6 +11,7 @@ import {
   type ScenarioContext,
   type ScenarioStep,
 } from '../../harness/scenarios/scenario.ts';
+import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
 import type { FaultName } from '../../harness/spec/fault.ts';
 import type { Test } from '../../harness/spec/resolved-test.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
@@ -107,6 +108,8 @@ export class ScenarioRunner {
     );
     // A trial collects its own.
     if (options.test.spec.trial === undefined) this.#requests.collect(this.#credentials);
+    // A run that ends in an error reports no activity.
+    options.signal.addEventListener('abort', () => registerCredentials(this.#credentials.values), { once: true });
     this.#requests.onRequest = () => {
       options.scope.requested?.();
       if (this.#preparation === undefined)
