@@ -1,6 +1,8 @@
 /** The runs with which the explanation of a cluster's finding is tested. */
 
+import { isDeepStrictEqual } from 'node:util';
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
+import { siteNamesOf } from '../../harness/recording/site-names.ts';
 import type { TimedFault } from '../../harness/schedule/fault-syntax.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 
@@ -19,6 +21,15 @@ export interface RepeatedRun extends SteppedRun {
 
 /** Resolves with undefined if the run had no verdict. */
 export type Repeat = (spec: TestSpec) => Promise<RepeatedRun | undefined>;
+
+/** Whether the nodes of both runs have made the same file operations before a time. */
+export function hasSameFileSteps(run: SteppedRun, original: SteppedRun, beforeNs: number): boolean {
+  const madeIn = ({ steps }: SteppedRun): readonly string[] =>
+    steps
+      .filter(({ kind, sentNs }) => kind === 'file' && sentNs < beforeNs)
+      .map((step) => `${step.sentNs} ${step.from} ${siteNamesOf(step)[0]}`);
+  return isDeepStrictEqual(madeIn(run), madeIn(original));
+}
 
 const isCrash = (fault: TimedFault['fault'] | undefined): boolean =>
   fault?.f === 'kill' || fault?.f === 'lose-unfsynced';

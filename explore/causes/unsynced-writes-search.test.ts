@@ -22,7 +22,7 @@ const needing = (second) => async (changed) => {
   const faults = entriesOf(changed);
   expect(String(changed.schedule.faults)).toMatch(/lose-unfsynced|restore-disks/);
   const hasFailed = faults.some(({ at, fault }) => at === second * 1e9 && fault.f === 'lose-unfsynced');
-  return { steps: [], faults, hasFailed, hasPassed: !hasFailed };
+  return { steps, faults, hasFailed, hasPassed: !hasFailed };
 };
 
 test.each(seconds)('finds the power failure at %i s, and only its own writes', async (second) => {
@@ -51,7 +51,7 @@ test.each([
 });
 
 test('no write is blamed if any change of the timing hides the violation', async () => {
-  const repeat = async (changed) => ({ faults: entriesOf(changed), hasPassed: true });
+  const repeat = async (changed) => ({ steps, faults: entriesOf(changed), hasPassed: true });
   expect(await findUnsyncedWrites(spec, failing, [], repeat)).toBeUndefined();
 });
 
@@ -59,7 +59,7 @@ test('of two simultaneous power failures, the needed one is named', async () => 
   const both = withScheduleOf(spec, ['at 1 s lose-unfsynced n2', 'at 1 s lose-unfsynced n1']);
   const repeat = async (changed) => {
     const hasFailed = String(changed.schedule.faults).includes('lose-unfsynced n1');
-    return { faults: entriesOf(changed), hasFailed, hasPassed: !hasFailed };
+    return { steps, faults: entriesOf(changed), hasFailed, hasPassed: !hasFailed };
   };
   expect(await findUnsyncedWrites(both, { steps, faults: entriesOf(both) }, [], repeat)).toMatchObject({
     nodes: ['n1'],
@@ -96,4 +96,14 @@ test.each([
 test('a power failure that has lost nothing is not blamed', async () => {
   const synced = { ...failing, steps: steps.with(1, { ...steps[1], isLost: false }) };
   expect(await findUnsyncedWrites(spec, synced, [], needing(2))).toBeUndefined();
+});
+
+test.each(['kill', 'control'])('the %s run may differ only after the power failure', async (which) => {
+  const findWithout = (index) =>
+    findUnsyncedWrites(spec, failing, [], async (changed) => ({
+      ...(await needing(2)(changed)),
+      steps: isControl(changed) === (which === 'control') ? steps.toSpliced(index, 1) : steps,
+    }));
+  expect(await findWithout(1)).toBeUndefined();
+  expect(await findWithout(2)).toBeDefined();
 });

@@ -7,7 +7,7 @@ import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { entriesOf } from '../search/site-schedules.ts';
 import { bisectFaults } from './bisection.ts';
-import type { Repeat, SteppedRun } from './experiments.ts';
+import { hasSameFileSteps, type Repeat, type SteppedRun } from './experiments.ts';
 import { fileEventOf } from './unusual-file-operations.ts';
 
 /** A successful op, with the time of its reply. */
@@ -60,10 +60,11 @@ async function findPowerFailure(spec: TestSpec, failing: SteppedRun, repeat: Rep
   const failure = failing.faults.find((each) => isPowerFailure(each) && !has('lose-unfsynced', each));
   // A run that had diverged before its kill says nothing about the power failure.
   if (failure === undefined || !has('kill', failure)) return undefined;
+  if (!hasSameFileSteps(decisive.passing, failing, failure.at)) return undefined;
   // A kill also changes the timing of the recovery, so the violation must survive such a change.
   const next = indexes[decisive.index]! + 1;
   const control = await repeat(withDelayFrom(withKillsFrom(spec, next), next));
-  return control?.hasFailed ? failure : undefined;
+  return control?.hasFailed && hasSameFileSteps(control, failing, failure.at) ? failure : undefined;
 }
 
 /** @param evidence The successful ops that the checker has named. */
