@@ -40,7 +40,11 @@ describe.skipIf(!hasCompose)('in a folder with a Compose file', () => {
       '--compose docker-compose.yml --service web --client ./client.py --workload register --nemesis partition,kill';
     expect(await ftestHere(['init'], { cwd })).toMatchObject({
       code: 0,
-      stdout: mentioning(`ftest ${args}\n`, 'ftest races --compose docker-compose.yml --service web '),
+      stdout: mentioning(
+        `ftest ${args}\n`,
+        'ftest races --compose docker-compose.yml --service web ',
+        'sim --start-time 20',
+      ),
     });
     expect(statSync(join(cwd, 'client.py')).mode & 0o100).toBe(0o100);
     expect(read('.gitignore')).toBe('*.pyc\n/store/\n');

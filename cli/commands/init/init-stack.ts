@@ -6,6 +6,7 @@ import { readStackServices } from '../../../engine/spec/stack-services.ts';
 import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
+import { formatInstant } from '../../../harness/options/value-types.ts';
 import { indented, lineWidth, table } from '../../terminal/layout.ts';
 import { type Ask, interview, type Streams } from './init-questions.ts';
 import {
@@ -38,13 +39,14 @@ export function findComposeFiles(): string | undefined {
   return file !== undefined && findWithSuffix('.override') !== undefined ? '.' : file;
 }
 
+/** A stack has no config file for its start time, so the command names it. A recording has its own time. */
 function simulationOffer(compose: string, service: string): string {
   const stack = ['--compose', compose, '--service', service].map(shellWord).join(' ');
   return [
     "On Linux, the simulator can run the stack's own images, and repeat each run exactly.",
     "These commands need only a browser's recording, or a test that calls $FTEST_URL:",
     `  ${asTyped(`ftest races ${stack} --har FILE`)}`,
-    `  ${asTyped(`ftest explore ${stack} --runtime sim --test COMMAND`)}`,
+    `  ${asTyped(`ftest explore ${stack} --runtime sim --start-time ${formatInstant(Date.now())} --test COMMAND`)}`,
   ].join('\n');
 }
 
