@@ -31,6 +31,7 @@ test.for([
 ])('in a file of %s, a request through a service worker counts once', ([, page, worker]) => {
   const merged = { request: { body: '1' }, response: { body: '{"id":7}', headers: [['set-cookie', 'sid=1']] } };
   expect(read([page, page, worker, worker])).toMatchObject([merged, merged]);
+  expect(read([worker, page, worker, page])).toMatchObject([merged, merged]);
   const at = (each, minute) => ({ ...each, startedDateTime: `2026-01-01T00:0${minute}:00Z` });
   expect(read([at(page, 1), at(worker, 2)])).toHaveLength(2);
 });

@@ -45,7 +45,10 @@ export function withoutWorkerCopies(entries: readonly HarEntry[]): readonly HarE
   for (const group of groupBy(entries, ({ method, url }) => `${method} ${url}`).values()) {
     if (group.every(({ serviceWorker }) => serviceWorker === undefined)) continue;
     for (const [index, entry] of group.entries()) {
-      const candidates = group.slice(0, index).filter((each) => !replacements.has(each) && mayForward(entry, each));
+      const isCandidate = (each: HarEntry): boolean => !replacements.has(each) && mayForward(entry, each);
+      const earlier = group.slice(0, index).filter(isCandidate);
+      // A file that is sorted by time may have the worker's entry first. The nearest candidate is the last.
+      const candidates = earlier.length > 0 ? earlier : group.slice(index).filter(isCandidate).reverse();
       const ofPage = candidates.findLast(({ request }) => request.body === entry.request.body) ?? candidates.at(-1);
       if (ofPage !== undefined) replacements.set(ofPage, []).set(entry, [merged(entry, ofPage)]);
     }
