@@ -6,6 +6,7 @@ import { connectMysql } from '../../../harness/sql/mysql-client.ts';
 import { connectPostgres, usingPostgres } from '../../../harness/sql/postgres-client.ts';
 import { hasServer, installedMysql } from '../../../targets/real/databases/mysql/testing/target.ts';
 import { hasServers } from '../../../targets/real/databases/testing/target.ts';
+import { freePorts } from '../../real/loopback/free-ports.ts';
 import { DataWatch } from './data-watch.ts';
 import { mysqlTypes, postgresTypes } from './testing/column-types.ts';
 import { changesDuring, useDatabase } from './testing/open-store.ts';
@@ -192,6 +193,24 @@ for (const { database, canRun, types, connect, tables, counter, nextValue } of [
 
 describe.runIf(hasServers)("PostgreSQL's other data", () => {
   const server = useDatabase(postgres.database);
+
+  test.for(['on', 'off'])('does not include a standby with hot_standby %s', async (isHot, { onTestFinished }) => {
+    const sql = await postgres.connect(server);
+    // The server's own shell has its user, its programs, and its data folder.
+    const shell = (script) => sql(`COPY (SELECT WHERE false) TO PROGRAM $$${script}$$`);
+    const [port] = await freePorts(1);
+    const flags = `-p ${port} -h 127.0.0.1 -k '' -c fsync=off -c hot_standby=${isHot}`;
+    await sql('CHECKPOINT');
+    await shell(`cp -a . ../standby && cd ../standby && rm postmaster.pid && touch standby.signal &&
+      pg_ctl start -D . -l log -o "${flags}"`);
+    onTestFinished(() => shell('pg_ctl stop -D ../standby -m immediate && rm -r ../standby'));
+    const nodes = [
+      { node: 'standby', superuserUrl: Object.assign(new URL(server.url), { port }).href },
+      { node: 'db', superuserUrl: server.url },
+    ];
+    const data = await DataWatch.open(nodes, server.signal);
+    expect(Object.keys(await data.readSequences())).toEqual(['db']);
+  });
 
   test('is named', async () => {
     const sql = await postgres.connect(server);
