@@ -4,6 +4,7 @@ import type { Validity } from '../../checkers/checker.ts';
 import type { UnreachedCode } from '../../explore/search/code-coverage.ts';
 import type { Progress } from '../../explore/search/exploration.ts';
 import type { InconclusiveRun } from '../../explore/search/job.ts';
+import { describeLeftOut } from '../../explore/search/left-out.ts';
 import type { NearMiss } from '../../explore/search/near-misses.ts';
 import type { SiteCoverage } from '../../explore/search/site-faults.ts';
 import type { Violation } from '../../explore/search/violation.ts';
@@ -63,7 +64,7 @@ export interface ExploreResults {
   })[];
   /** The first run that ended in each of up to five errors, instead of a verdict. Absent if there is none. */
   readonly abortedRuns?: readonly AbortedRun[];
-  /** The ways in which the scenarios or the simulator tested less than they seem to. Absent if there is none. */
+  /** The ways in which the runs tested less than they seem to. Absent if there is none. */
   readonly warnings?: readonly string[];
   /** In real time, up to three stored runs of each kind that came close to a violation. Absent if there is none. */
   readonly nearMisses?: readonly NearMiss[];
@@ -98,6 +99,7 @@ export function resultsOf(
   const tooShort = `the search completed only ${runs} of the ${runsMin} runs that it needs; give it more time with --for`;
   const { doubts, warnings } = exploration.scenarios;
   const unmodelled = describeUnmodelled(exploration.unmodelled.all);
+  const allWarnings = [...warnings, ...unmodelled, ...describeLeftOut(exploration.leftOut)];
   const [reason] = [
     ...(signal.aborted ? ['interrupted'] : []),
     ...doubts,
@@ -123,7 +125,7 @@ export function resultsOf(
     ...(situations.length === 0 ? {} : { situations }),
     doubts: exploration.inconclusiveRuns.map(withLimitation),
     ...(exploration.errors.length > 0 && { errorsWithoutFaults: exploration.errors.map(withCommand) }),
-    ...(warnings.length + unmodelled.length > 0 && { warnings: [...warnings, ...unmodelled] }),
+    ...(allWarnings.length > 0 && { warnings: allWarnings }),
     findings,
     interrupted: signal.aborted,
   };

@@ -35,6 +35,7 @@ import {
   type JobReport,
   type RunError,
 } from './job.ts';
+import { addLeftOut, type LeftOut } from './left-out.ts';
 import { realTimeRotation } from './presets.ts';
 import { ProgramRuns } from './program-runs.ts';
 import { chooseRealRun, type RealSpace } from './real-settings.ts';
@@ -115,6 +116,7 @@ export class Exploration {
   /** The first error without a fault of each kind. */
   readonly errors: RunError[] = [];
   readonly unmodelled = new UnmodelledFeatures();
+  leftOut: LeftOut | undefined;
   readonly kinds = new ViolationKinds();
   readonly scenarios = new ScenarioTally();
   /** Absent unless the nodes are simulated programs. */
@@ -222,6 +224,7 @@ export class Exploration {
       for (const inconclusiveRun of report.inconclusiveRuns) addInconclusiveRun(this.inconclusiveRuns, inconclusiveRun);
       for (const error of report.errors ?? []) addRunError(this.errors, error);
       this.unmodelled.add(...(report.unmodelled ?? []));
+      this.leftOut = addLeftOut(this.leftOut, report.leftOut);
       this.#recordFindings(spec, report);
       for (const run of this.scenarios.record(spec, report)) this.#recordFindings(run.spec, run.report);
     });

@@ -25,6 +25,7 @@ import { CoveredLines } from './code-coverage.ts';
 import { CoverageFeatures, Overlaps } from './coverage-features.ts';
 import { firstDifference, repeatOneIn, transcriptDifference } from './determinism.ts';
 import type { Progress } from './exploration.ts';
+import { addLeftOut, type LeftOut, leftOutOf } from './left-out.ts';
 import type { RecordedNearMiss } from './near-misses.ts';
 import { QuickRuns } from './quick-runs.ts';
 import type { Recording } from './real-job.ts';
@@ -124,6 +125,7 @@ export interface JobReport extends Counts, Pick<Progress, 'faults' | 'versions' 
   /** Their median latency before the first fault. */
   readonly latencyMs?: number;
   readonly unmodelled?: readonly UnmodelledFeature[];
+  readonly leftOut?: LeftOut;
   /** These three are present only in real time. */
   readonly failoverMs?: number | undefined;
   readonly recoveryMs?: number | undefined;
@@ -295,6 +297,7 @@ export class Tally {
   readonly #counts = { simulatedMs: 0, unknown: 0, limits: 0, validWhole: 0 };
   #scenario: ScenarioVerdict | undefined;
   #activity: Activity | undefined;
+  #leftOut: LeftOut | undefined;
   #abort: Abort | undefined;
   #unservedOps: readonly string[] = [];
   readonly #inconclusiveRuns: InconclusiveRun[] = [];
@@ -315,6 +318,7 @@ export class Tally {
     this.#unservedOps = Object.entries(byF).flatMap(([f, { ok, refused }]) => (ok + refused === 0 ? f : []));
     this.cost = results.cost;
     this.#activity = addActivity(this.#activity, results.activity);
+    this.#leftOut = addLeftOut(this.#leftOut, leftOutOf(results));
     this.#scenario = scenarioVerdictOf(results);
     if (valid === true) this.#counts.validWhole++;
     if (valid === true || (valid === false && expected !== 'limit')) return;
@@ -367,6 +371,7 @@ export class Tally {
       ...(this.cost && { cost: this.cost }),
       ...(this.#abort && { abort: this.#abort }),
       ...(this.#activity && { activity: this.#activity }),
+      ...(this.#leftOut && { leftOut: this.#leftOut }),
       faults: this.#faults,
       missedCoveragePoints: [...this.#missedCoveragePoints],
       lines: this.lines.coverage,

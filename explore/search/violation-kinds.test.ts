@@ -36,3 +36,15 @@ test("a run's violation is its wrong data, even if it also has an outage", () =>
   expect(namesOf(reportOf('recovery', 'convergence').findings)).toEqual(['convergence']);
   expect(namesOf(reportOf('thresholds', 'convergence', 'set').findings)).toEqual(['set']);
 });
+
+test('a known limitation is not a finding, even if its run has another violation', () => {
+  const results = {
+    valid: false,
+    limitedCheckers: ['set'],
+    checkers: { set: { valid: false }, nodes: { valid: false } },
+  };
+  expect([violationOf(results), ...allViolationsOf(results)]).toMatchObject([
+    { checker: 'nodes' },
+    { checker: 'nodes' },
+  ]);
+});

@@ -49,13 +49,15 @@ const isOutage = (checker: string, verdict: Verdict): boolean =>
 
 /**
  * Returns the violation of a run, preferring wrong data, and then an outage. Returns undefined if there is none. Known
- * limitations are ignored unless `includeLimitations` is set.
+ * limitations are ignored unless `includeLimitations` is set and the run has no other violation.
  */
 export function violationOf(results: Results, includeLimitations = false): Violation | undefined {
-  const { valid, expected, checkers, brokenInvariants } = results;
+  const { valid, expected, checkers, brokenInvariants, limitedCheckers = [] } = results;
   if (valid !== false || (expected === 'limit' && !includeLimitations)) return strictErrorOf(results);
   // A program fails `stats` if some kind of op never succeeded, as any program does in a short enough run.
-  const violated = Object.keys(checkers).filter((name) => checkers[name]?.valid === false && name !== 'stats');
+  const violated = Object.keys(checkers).filter(
+    (name) => checkers[name]?.valid === false && name !== 'stats' && !limitedCheckers.includes(name),
+  );
   const outage = violated.find((name) => isOutage(name, checkers[name] as Verdict));
   const divergence = violated.find((name) => name === 'convergence');
   const checker =
@@ -81,7 +83,7 @@ export function violationOf(results: Results, includeLimitations = false): Viola
   };
 }
 
-/** Returns a violation for each checker that the run has failed, or none if all are known limitations. */
+/** Returns a violation for each checker that the run has failed, except for known limitations. */
 export const allViolationsOf = (results: Results): readonly Violation[] =>
   Object.entries(results.checkers).flatMap(
     ([name, verdict]) => violationOf({ ...results, checkers: { [name]: verdict } }) ?? [],

@@ -145,6 +145,8 @@ export interface Results {
    * of the target, and otherwise null.
    */
   readonly expected: 'limit' | 'bug' | null;
+  /** The failed checkers that are known limitations, if the run has also failed another. Absent if there is none. */
+  readonly limitedCheckers?: readonly string[];
   /** The reasons for known limitations that follow from the test's options rather than from its faults. */
   readonly limits?: readonly string[];
   /** Caveats that the verdict does not reflect, such as a long outage, one sentence each. */
@@ -293,13 +295,16 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     strict: strictVerdict([...caveats, ...gapsOf(tested)]),
   };
   const checkers = specOptions(spec).strict ? { ...run.checkers, ...strict } : run.checkers;
-  const outcomeUnder = (guarantees: readonly Guarantee[]) =>
-    expectedOutcome(bug, guaranteesUnderDrift(guarantees, history), checkers, Object.keys(faults));
+  const outcomeUnder = (guarantees: readonly Guarantee[], verdicts: Results['checkers'] = checkers) =>
+    expectedOutcome(bug, guaranteesUnderDrift(guarantees, history), verdicts, Object.keys(faults));
   // A mixed-version cluster has only the guarantees of its weakest version.
   const guarantees =
     [test.guarantees, ...laterGuarantees].find((each) => outcomeUnder(each) !== null) ?? test.guarantees;
   const expected = outcomeUnder(guarantees);
   const limits = expected === 'limit' ? reasonsNeverGuaranteed(guarantees, checkers) : [];
+  const isLimited = (name: string, verdict: Verdict): boolean =>
+    expected === null && verdict.valid === false && outcomeUnder(guarantees, { [name]: verdict }) === 'limit';
+  const limitedCheckers = Object.entries(checkers).flatMap(([name, verdict]) => (isLimited(name, verdict) ? name : []));
   const valid = worst(Object.values(checkers).map((verdict) => verdict.valid));
   const halfOpenConnections = valid === true ? [] : (execution.halfOpenConnections ?? []);
   const warnings = [
@@ -321,6 +326,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     bug,
     valid,
     expected,
+    ...(limitedCheckers.length > 0 && { limitedCheckers }),
     ...(limits.length === 0 ? {} : { limits }),
     ...(warnings.length === 0 ? {} : { warnings }),
     ...(errors.length === 0 ? {} : { errorsWithoutFaults: errors }),
