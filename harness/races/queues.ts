@@ -3,6 +3,7 @@
  * the columns of its tables, or by the form of its commands, which also show its prefix. A name alone leaves no data out.
  */
 
+import { groupBy } from '../../checkers/group-by.ts';
 import { maskSecrets } from '../secrets/secrets.ts';
 import type { DecodedRequest } from '../statements/decoded-request.ts';
 import type { Footprint } from '../statements/footprint.ts';
@@ -31,11 +32,9 @@ export class QueueRecognizer {
    * @param known The installations that earlier runs have identified.
    */
   constructor(readSchemas: () => readonly TableColumns[], known: readonly Installation[] = []) {
-    this.#redis = new RedisRecognizer(known.filter(({ store }) => store === 'redis'));
-    this.#sql = new SqlRecognizer(
-      readSchemas,
-      known.filter(({ store }) => store === 'sql'),
-    );
+    const byStore = groupBy(known, ({ store }) => store);
+    this.#redis = new RedisRecognizer(byStore.get('redis') ?? []);
+    this.#sql = new SqlRecognizer(readSchemas, byStore.get('sql') ?? []);
   }
 
   get installations(): readonly Installation[] {

@@ -114,7 +114,7 @@ export const allowances = {
     difference: 'A spare or lost session, after a request is sent twice or interrupted',
     evidence: {
       observed:
-        "The reply has the row's random id as a new cookie, or as a token for `Authorization`. The row expires, holds a future time, or is read first by the next request, and no other table refers to it. A session beyond a limit, from a single-use link, or from a rotated token is still a finding.",
+        "The reply has the row's random id as a new cookie, or as a token for `Authorization`. The row is an expiring key or is read first by the next request, and no other table refers to it. A session beyond a limit, from a single-use link, or from a rotated token is still a finding.",
       library: `The table has the columns of a session store (${namesOf(sessionStores)}).`,
     },
     gaps: ['spare-sessions'],
@@ -126,6 +126,7 @@ export const allowances = {
     evidence: {
       observed:
         'Its reply is a page instead of a redirect, or has a target or JSON fields that it has in no serial order. It remains a `reply` finding.',
+      library: 'A GraphQL reply reports an error in one of the [usual ways](#what-is-compared).',
       declared: "The target's `isRefusal` returns true.",
     },
     gaps: [],
@@ -184,7 +185,7 @@ export const allowances = {
   },
   runsOnEachNode: {
     difference: 'The effects of a scheduled job on a second node, directly after the first',
-    evidence: { observed: 'The job takes a lock, uses no database, or does not just repeat its mails and calls.' },
+    evidence: { observed: 'The job takes a lock or writes to Redis, or its second run works on further rows.' },
     gaps: ['runs-on-each-node'],
     rule: mayRunOnEachNode,
   },

@@ -23,7 +23,16 @@ test.each([
   expect(leaseCountersOf({ statements, changes: [change] }, [background])).toEqual(expected);
 });
 
-test("a node's name excuses its own column, but not a document that mentions it", () => {
-  const after = { a: 'worker1:42', b: 'worker12', c: '{"by":"worker1","cents":5}' };
-  expect(columnsNamingNodes([{ table: 't', after }], ['worker1'])).toEqual(['t.a']);
+test.each([
+  ['worker1', true],
+  ['celery@worker1', true],
+  ['host:worker1 pid:42', true],
+  ['app:42', true],
+  ['worker12', false],
+  ['app', false],
+  ['ann1@app.test', false],
+  ['waiting-for-worker1', false],
+  ['{"by":"worker1","cents":5}', false],
+])('%s identifies a node: %s', (by, isNode) => {
+  expect(columnsNamingNodes([{ table: 't', after: { by } }], ['worker1', 'app'])).toEqual(isNode ? ['t.by'] : []);
 });

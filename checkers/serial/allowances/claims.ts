@@ -55,10 +55,19 @@ export function leaseCountersOf({ statements, changes }: Job, background: readon
   });
 }
 
-/** Returns the columns with the name of one of the nodes as a word in their text, as in `worker1:42`. */
+/** Whether a value consists only of the node's name, numbers, and labels, as in `celery@worker1` and `host:worker1 pid:42`. */
+function identifies(value: string, node: string): boolean {
+  const parts = value.split(node);
+  const [prefix = '', suffix = ''] = parts;
+  // A name without any number may be an ordinary word.
+  const isNamed = parts.length === 2 && /\d/.test(node + suffix);
+  return isNamed && /^(?:\w+[@:-])?$/.test(prefix) && /^(?:$|[ :/#_.-](?:[a-z]+[:=])?[\da-f:/#_.-]+$)/.test(suffix);
+}
+
+/** Returns the columns that identify one of the nodes. */
 export function columnsNamingNodes(changes: readonly Change[], nodes: readonly string[]): readonly string[] {
   const namesNode = (value: unknown): boolean =>
-    typeof value === 'string' && !/^[[{]/.test(value) && nodes.some((node) => value.split(/\W/).includes(node));
+    typeof value === 'string' && nodes.some((node) => identifies(value, node));
   return changes.flatMap(({ table, before, after }) =>
     Object.entries({ ...before, ...after }).flatMap(([name, value]) => (namesNode(value) ? `${table}.${name}` : [])),
   );

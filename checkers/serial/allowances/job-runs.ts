@@ -1,5 +1,7 @@
 /** The differences that follow from running a job later, on each node, or not at all. */
 
+import { type Fact, factsOf } from '../facts.ts';
+import type { DataRules } from '../generated-values.ts';
 import type { Effects, Json, RowDifference, TableDifference } from '../outcome.ts';
 import { msOfTime } from '../times.ts';
 
@@ -20,23 +22,29 @@ export function laterDatesIn(differences: readonly TableDifference[], run: Effec
 }
 
 interface ScheduledJob {
-  readonly usesDatabase: boolean;
+  /** Its run on one node, and its runs on two nodes, one after the other. */
+  readonly once: Effects;
+  readonly twice: Effects;
   readonly mayTakeLock: boolean;
+}
+
+const countExistingRows = (facts: readonly Fact[]): number => facts.filter(({ before }) => before !== undefined).length;
+
+function countRepeatedCalls({ changes }: Effects): number {
+  const calls = changes.flatMap(({ sent, table, after }) => (sent ? JSON.stringify([table, after]) : []));
+  return calls.length - new Set(calls).size;
 }
 
 /**
  * Whether a scheduled job's second copy, directly after the first, may have been right to take effect. It may have taken further
  * rows, or rely on a lock that both would meet at their common time.
  */
-export function mayRunOnEachNode(differences: readonly TableDifference[], run: Effects, job: ScheduledJob): boolean {
-  const calls = run.changes.flatMap(({ sent, after }) => (sent ? JSON.stringify(after) : []));
-  const isRepeatedCall = ({ actual }: RowDifference): boolean =>
-    calls.indexOf(JSON.stringify(actual)) !== calls.lastIndexOf(JSON.stringify(actual));
-  const repeatsCall = differences.some(({ rows }) => rows.some(isRepeatedCall));
-  const isDoubled = differences.every(
-    ({ inserted, rows }) => inserted.actual === 2 * inserted.serial && rows.every(({ before }) => before === null),
-  );
-  return !(repeatsCall && isDoubled && job.usesDatabase && !job.mayTakeLock);
+export function mayRunOnEachNode({ once, twice, mayTakeLock }: ScheduledJob, rules: DataRules): boolean {
+  const [ofOne = [], ofBoth = []] = factsOf([once, twice], rules);
+  if (mayTakeLock || countExistingRows(ofBoth) > countExistingRows(ofOne)) return true;
+  const known = new Set(ofOne.map(({ text }) => text));
+  const hasOtherContent = ofBoth.some(({ before, text }) => before === undefined && !known.has(text));
+  return hasOtherContent && countRepeatedCalls(twice) <= countRepeatedCalls(once);
 }
 
 export interface JobCourse {

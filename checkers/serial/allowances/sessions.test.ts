@@ -5,14 +5,14 @@ import { hasOnlySpareOrLostSessions, sessionTablesOf } from './sessions.ts';
 const context = { startMs: Date.UTC(2026, 0), endMs: Date.UTC(2026, 0), delayMs: 0, issued: [] };
 const id = 'f3a9c1d27be84065';
 const row = (fields) => ({ table: 't', key: `["${id}"]`, after: { id, ...fields } });
-const expiring = row({ until: '2026-01-15T00:00:00Z' });
+const expiring = { ...row(), expires: true };
 const cookie = { spellings: [`s%3A${id}.signature`], firstReads: [] };
 const encrypted = { spellings: ['other'], firstReads: ['t'] };
 
 test.each([
-  ['an expiring row whose id is in a cookie', [expiring], cookie, true],
+  ['an expiring key whose id is in a cookie', [expiring], cookie, true],
   ['a row that the next request reads first', [row()], { ...cookie, firstReads: ['t'] }, true],
-  ['a row that does neither', [row({ at: '2026-01-01T00:00:00Z' })], cookie, false],
+  ['a row that only has a later time, as a booking does', [row({ at: '2026-01-15T00:00:00Z' })], cookie, false],
   ['a row that the credential does not name', [expiring], encrypted, false],
   ["a library's row", [{ table: 't', after: { sid: id, sess: {}, expire: 0 } }], encrypted, true],
   ['a row to which another refers', [expiring, { table: 'items', after: { cart: id } }], cookie, false],

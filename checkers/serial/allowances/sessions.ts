@@ -3,7 +3,6 @@
 import { differencesOf } from '../differences.ts';
 import type { DataRules } from '../generated-values.ts';
 import type { Change, Effects, Outcome, Row, TableDifference } from '../outcome.ts';
-import { isTime, msOfTime } from '../times.ts';
 import { hasSchemaOf, sessionStores } from './libraries.ts';
 
 /** A random value in a reply, which is a cookie, or with which a later request authenticates itself. */
@@ -25,15 +24,10 @@ const longTextsIn = (row: Row = {}): readonly string[] =>
 
 const isNew = ({ before }: Change): boolean => before === undefined;
 
-function hasExpiry({ expires, after = {} }: Change, { context: { endMs } }: Effects): boolean {
-  const isLater = (time: string): boolean => msOfTime(time, endMs) > endMs + 60_000;
-  return expires === true || Object.values(after).some((value) => isTime(value) && isLater(String(value)));
-}
-
 /** Returns the ids of a new row that the request has handed out as credentials. */
 function issuedIdsOf(change: Change, request: IssuingRequest): readonly string[] {
   const spellings = request.credentials
-    .filter(({ firstReads }) => hasExpiry(change, request) || firstReads.includes(change.table))
+    .filter(({ firstReads }) => change.expires || firstReads.includes(change.table))
     .flatMap((credential) => credential.spellings);
   return longTextsIn(change.after).filter((id) => spellings.some((spelling) => spelling.includes(id)));
 }

@@ -109,9 +109,10 @@ describe('a second copy of a scheduled job', () => {
     ['repeats a mail and a row', [ann, ann, newRow, newRow], [ann, newRow], ['state in inbox, parcels']],
     ['repeats one mail and sends a new one', [ann, bob, ann, mailTo('eve')], [ann, bob], ['state in inbox']],
     ['sends the next mail', [ann, bob], [ann], ['runs-on-each-node']],
-    ['repeats only some mails', [ann, bob, ann], [ann, bob], ['runs-on-each-node']],
-    ['also updates a row', [ann, ann, total(2)], [ann, total(1)], ['runs-on-each-node']],
-    ['repeats only a row', [newRow, newRow], [newRow], ['runs-on-each-node']],
+    ['repeats only some mails', [ann, bob, ann], [ann, bob], ['state in inbox']],
+    ['updates the same row again', [total(2)], [total(1)], ['state in orders.total']],
+    ['takes the next row', [ann, ann, total(1), total(1)], [ann, total(1)], ['runs-on-each-node']],
+    ['repeats only a row', [newRow, newRow], [newRow], ['state in parcels']],
   ])('that %s', ([, twice, once, expected]) => {
     expect(check(twice, once)).toEqual(expected);
   });
@@ -123,7 +124,7 @@ describe('a second copy of a scheduled job', () => {
     ['writes a key', 'runs-on-each-node', [statement('update', 'cache a', { protocol: 'redis' })]],
     ['locks rows', 'runs-on-each-node', [{ ...select, site: 'SELECT * FROM users FOR UPDATE' }]],
     ['reads a column named lock', 'state in inbox', [{ ...select, site: 'SELECT lock FROM advisory' }]],
-    ['uses no database', 'runs-on-each-node', []],
+    ['uses no database', 'state in inbox', []],
   ])('that %s and repeats a mail gives: %s', ([, expected, statements]) => {
     expect(check([ann, ann], [ann], [...statements, send])).toEqual([expected]);
   });

@@ -6,7 +6,7 @@ import type { InterruptedJob } from '../../../checkers/serial/allowances/outside
 import type { Anomaly } from '../../../checkers/serial/compare.ts';
 import { differencesOf } from '../../../checkers/serial/differences.ts';
 import type { DataRules } from '../../../checkers/serial/generated-values.ts';
-import { type Effects, placesOf, type Reply } from '../../../checkers/serial/outcome.ts';
+import { type Effects, placesOf, type Reply, type TableDifference } from '../../../checkers/serial/outcome.ts';
 import { overlaps } from '../../../harness/races/access.ts';
 import type { Gaps } from '../../../harness/races/gaps.ts';
 import { type JobFault, mayBeginJob, takesLock } from '../../../harness/races/jobs.ts';
@@ -48,6 +48,18 @@ export function checkInterruptedJob(
   return anomalies.some(({ differences }) => differences.length === 0) ? undefined : anomalies[0];
 }
 
+function hasLock({ statements }: TestRequest, differences: readonly TableDifference[]): boolean {
+  const [first, ...later] = statements.filter(({ commits }) => commits);
+  // A lock in a table is taken first, is released last, and is the same after any number of runs.
+  const isLockTable = (table: string): boolean =>
+    later.at(-1)?.writes.includes(table) === true && !differences.some((each) => each.table === table);
+  if (first?.writes.some(isLockTable)) return true;
+  // Any write of a key may take a lock.
+  return statements.some(
+    ({ site, protocol, commits }) => takesLock(site) || (commits && protocol !== 'http' && !isSqlProtocol(protocol)),
+  );
+}
+
 /** Compares a scheduled job's runs on two nodes with one run. */
 export function checkSecondCopy(
   { first }: Pair,
@@ -57,12 +69,9 @@ export function checkSecondCopy(
   gaps: Gaps,
 ): Anomaly | undefined {
   const differences = differencesOf(run, once, rules);
-  // Any write of a key may take a lock.
-  const mayTakeLock = first.statements.some(
-    ({ site, protocol, commits }) => takesLock(site) || (commits && protocol !== 'http' && !isSqlProtocol(protocol)),
-  );
-  const usesDatabase = first.statements.some(({ protocol }) => protocol !== 'http');
-  if (!allowances.runsOnEachNode.rule(differences, run, { usesDatabase, mayTakeLock }))
+  if (differences.length === 0) return undefined;
+  const mayTakeLock = hasLock(first, differences);
+  if (!allowances.runsOnEachNode.rule({ once, twice: run, mayTakeLock }, rules))
     return { kind: 'state', nearest: once, differences };
   gaps.add(
     'runs-on-each-node',

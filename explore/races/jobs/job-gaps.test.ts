@@ -254,9 +254,11 @@ describe('a scheduled job on two nodes', () => {
   }
   const racesOf = ({ findings }) => findings.filter(({ form }) => form === 'twice');
 
-  test('is a gap if it takes effect again', async () => {
-    const results = await searchWith(() => insert('snapshots'));
-    expectGap('runs-on-each-node', results, 'job SELECT plans (snapshots)');
+  test('is a gap if it does further work', async () => {
+    const results = await searchWith(function* () {
+      yield* insert('snapshots', { page: yield* add('cursors') });
+    });
+    expectGap('runs-on-each-node', results, 'job SELECT plans (cursors)', 'job SELECT plans (snapshots)');
     expect(racesOf(results)).toEqual([]);
     expectNoGap('runs-on-each-node', await searchWith(markShipped));
   });

@@ -7,7 +7,7 @@ CREATE TABLE receipts (number text PRIMARY KEY DEFAULT lpad(nextval('receipt_num
 CREATE TABLE menus (name text);
 CREATE TABLE links (name text);
 CREATE TABLE events (id uuid PRIMARY KEY);
-CREATE TABLE sessions (id text PRIMARY KEY, data text, ends timestamptz DEFAULT now() + interval '1 day');
+CREATE TABLE sessions (id text PRIMARY KEY, data text);
 CREATE TABLE vouchers (code text PRIMARY KEY, is_used boolean NOT NULL DEFAULT false);
 INSERT INTO vouchers VALUES ('a'), ('b');
 CREATE FUNCTION book() RETURNS void LANGUAGE sql AS $$ INSERT INTO menus SELECT 'a' WHERE NOT EXISTS (SELECT FROM links) $$;
