@@ -124,7 +124,7 @@ describe('a search for races', () => {
 
   test('lets the target say which replies are refusals', async () => {
     const take = (post) => post('/take-or-decline');
-    expect((await search(take)).valid).toBe(false);
+    expect((await search(take)).findings).toMatchObject([{ kind: 'reply' }]);
     expect(await search(take, { isRefusal: ({ json }) => json.isDeclined })).toMatchObject({
       valid: true,
       findings: [],

@@ -25,6 +25,18 @@ export function noteBlindSpots(gaps: Gaps, { generated, unordered, background, b
     );
 }
 
+/** Returns the columns of new rows that their request has also selected. A new value may be computed from that of an earlier row. */
+function selectedColumnsOf({ changes, statements }: TestRequest): readonly string[] {
+  const newRows = new Map(changes.flatMap(({ table, before, after }) => (after && !before ? [[table, after]] : [])));
+  return [...newRows].flatMap(([table, row]) => {
+    const firstWrite = statements.findIndex(({ writes }) => writes.includes(table));
+    const queries = statements.slice(0, Math.max(0, firstWrite)).filter(({ reads }) => reads.includes(table));
+    const words = new Set(queries.flatMap(({ site }) => site.split(/\W+/)));
+    const selectsAll = queries.some(({ site }) => /^select (?:\S+\.)?\* from/i.test(site));
+    return Object.keys(row).flatMap((column) => (selectsAll || words.has(column) ? `${table}.${column}` : []));
+  });
+}
+
 /**
  * Returns the rules without their exceptions for the data that the requests read and then change, or undefined if there are
  * none. A lost update could hide there.
@@ -37,8 +49,8 @@ export function withoutBlindSpots(rules: DataRules, requests: readonly TestReque
   const isUpdated = (place: string): boolean =>
     place.includes(' ') || !requests.some(({ reads }) => reads.includes(place));
   const totals = rules.balances.map(({ table, column }) => `${table}.${column}`);
-  const isExposed = (path: string): boolean =>
-    !totals.includes(path) && places.filter(isUpdated).some((place) => isWithin(path, place));
+  const exposed = [...places.filter(isUpdated), ...requests.flatMap(selectedColumnsOf)];
+  const isExposed = (path: string): boolean => !totals.includes(path) && exposed.some((place) => isWithin(path, place));
   const generated = new Map([...rules.generated].filter(([path, { hasNumbers }]) => !hasNumbers || !isExposed(path)));
   const background = rules.background.filter(
     (rows) => !placesOfRows(rows).some((each) => places.some((place) => isWithin(place, each))),

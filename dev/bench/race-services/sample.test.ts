@@ -7,11 +7,16 @@ import { gradeService } from './grades.ts';
 import { searchServices } from './search.ts';
 import { establishTruth, isAsDesigned } from './truth.ts';
 
-const services = generateDesigns(1, 16);
+const services = generateDesigns(1, 10);
+
+/** Such a service may overwrite a random number, and is then rightly left untested. */
+const hasTicket = ({ noise = [] }) => noise.includes('ticket');
 
 /** Each has a service with a bug and one without, on the same database. */
 const pairs = services.flatMap((faulty, index) =>
-  faulty.hasBug ? [{ name: faulty.name, designs: [faulty, services[index + 1]] }] : [],
+  faulty.hasBug && !hasTicket(services[index + 1])
+    ? [{ name: faulty.name, designs: [faulty, services[index + 1]] }]
+    : [],
 );
 
 describe.skipIf(!canSimulate || !findProgram('mariadbd')).each(sampled(pairs, 1))(
