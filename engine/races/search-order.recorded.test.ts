@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
+import { PairCheck } from '../../explore/races/pair-check.ts';
 import { defineScenario, defineTarget, races, replay } from '../../index.ts';
 import { folderWith } from '../../targets/real/databases/testing/target.ts';
 import { dependOn, useRecordedTrials } from './testing/recorded-races.ts';
@@ -24,14 +25,25 @@ const shop = (variables) =>
     }),
   });
 
+/** Only records the test. Even the shortest time limit could let the first pair start. */
+async function searchWithoutPairs(options) {
+  const spies = ['plan', 'runStage'].map((name) => vi.spyOn(PairCheck.prototype, name).mockResolvedValue());
+  try {
+    return await races(options);
+  } finally {
+    for (const spy of spies) spy.mockRestore();
+  }
+}
+
 /** Records the fixed version, and then searches the other with another seed. */
 async function afterChange(source, options) {
   dependOn(paths);
   const [store, events] = [folderWith({}), []];
   const common = { ...source, store, report: false, forMs: 1 };
-  await races({ ...common, target: shop({ IS_FIXED: '1' }), seed: 1 });
+  await searchWithoutPairs({ ...common, target: shop({ IS_FIXED: '1' }), seed: 1 });
   const onProgress = (event) => events.push(event);
-  const { findings } = await races({ ...common, target: shop({}), seed: 20, onProgress, ...options });
+  const search = options === undefined ? searchWithoutPairs : races;
+  const { findings } = await search({ ...common, target: shop({}), seed: 20, onProgress, ...options });
   return { store, findings, events, line: events.find(({ message }) => message?.includes('starting with'))?.message };
 }
 
