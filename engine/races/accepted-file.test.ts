@@ -96,3 +96,12 @@ test.for([
 ])('stale entries if the pair %s', ([, search, isComplete, count]) => {
   expect(staleEntries([sampleFinding], { accepted: [], findings: [], ...search }, isComplete)).toHaveLength(count);
 });
+
+test('an accepted call does not cover another call of its service', () => {
+  const [text, charge] = ['POST api.example.com/texts/*', 'POST api.example.com/charges'];
+  writeFileSync(path, 'targets:\n');
+  addAccepted(path, 'shop', [{ ...entry, calls: [text] }]);
+  const [stored] = readAccepted(path, 'shop').entries;
+  expect([[text], [text, charge]].map((calls) => accepts(stored, { ...entry, calls }))).toEqual([true, false]);
+  expect(accepts(entry, { ...entry, calls: [charge] })).toBe(true);
+});

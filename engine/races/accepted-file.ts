@@ -46,17 +46,22 @@ function targetsIn({ root }: YamlFile): ReadonlyMap<string, AcceptedRaces> {
 }
 
 function readEntry(value: YamlValue): AcceptedEntry {
-  const fields = value.fields(['kind', 'requests', 'places', 'also-with', 'exact']);
+  const fields = value.fields(['kind', 'requests', 'places', 'calls', 'also-with', 'exact']);
   const isExact = !fields.exact.isAbsent && fields.exact.oneOf([true, false]);
   return {
     ...readIdentity(fields),
+    ...(!fields.calls.isAbsent && { calls: fields.calls.texts() }),
     alsoWith: fields['also-with'].items().map(readRequests),
     isExact,
     line: value.line,
   };
 }
 
-export function readIdentity({ kind, requests, places }: Record<keyof RaceIdentity, YamlValue>): RaceIdentity {
+export function readIdentity({
+  kind,
+  requests,
+  places,
+}: Record<'kind' | 'requests' | 'places', YamlValue>): RaceIdentity {
   return { kind: kind.oneOf(raceKinds), requests: readRequests(requests), places: places.texts() };
 }
 
@@ -77,9 +82,13 @@ function hasPlaces(entry: AcceptedEntry, found: readonly string[]): boolean {
   return places.length === 0 ? stored.length === 0 : places.every((place) => stored.includes(place));
 }
 
-/** Whether an entry has the kind, the requests, and all places of a difference. */
-export const accepts = (entry: AcceptedEntry, { kind, requests, places }: RaceIdentity): boolean =>
-  entry.kind === kind && hasRequests(entry, requests) && hasPlaces(entry, places);
+/** An entry without `calls` covers every call of the services in its places. */
+const hasCalls = ({ calls }: AcceptedEntry, found: readonly string[]): boolean =>
+  calls === undefined || found.every((call) => calls.map(maskOutput).includes(maskOutput(call)));
+
+/** Whether an entry has the kind, the requests, and all places and calls of a difference. */
+export const accepts = (entry: AcceptedEntry, { kind, requests, places, calls = [] }: RaceIdentity): boolean =>
+  entry.kind === kind && hasRequests(entry, requests) && hasPlaces(entry, places) && hasCalls(entry, calls);
 
 /**
  * Whether ftest 0.4.0 may have written the entry for a counted attempt, for which it named the request's own data. The file
@@ -152,9 +161,18 @@ export function addAccepted(path: string, target: string, findings: readonly Rac
   const section = childOf(document, childOf(document, root, 'targets', new YAMLMap()), target, new YAMLMap());
   const list = childOf(document, section, 'accepted', new YAMLSeq());
   const inline = (names: readonly string[]): Node => document.createNode(names, { flow: true });
-  for (const { kind, requests, places, alsoWith } of findings) {
+  for (const { kind, requests, places, calls, alsoWith } of findings) {
     const others = alsoWith.length > 0 && { 'also-with': alsoWith.map(inline) };
-    list.add(document.createNode({ kind, requests: inline(requests), places: inline(places), ...others, exact: true }));
+    list.add(
+      document.createNode({
+        kind,
+        requests: inline(requests),
+        places: inline(places),
+        ...(calls && { calls: inline(calls) }),
+        ...others,
+        exact: true,
+      }),
+    );
   }
   const updated = document.toString({ lineWidth: 0, flowCollectionPadding: false });
   try {

@@ -10,8 +10,10 @@ import type { Cause } from '../../harness/causes/application-trace.ts';
 import { type ChangedRun, inconclusive } from '../../harness/causes/intervention.ts';
 import type { HoldPoint, LaterFailure, RaceOrder } from '../../harness/races/results.ts';
 import type { Script } from '../../harness/races/trial.ts';
+import { maskOutput } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { withoutBlindSpots } from './blind-spots.ts';
+import { differingCallsOf } from './differing-calls.ts';
 import { laterFailureOf, type ProbedRun } from './later-failure.ts';
 import type { Pair } from './pairs.ts';
 import { probesOf } from './probes.ts';
@@ -25,6 +27,8 @@ export interface Suspect extends Deviation {
   readonly run: Run;
   readonly order: RaceOrder;
   readonly places: readonly string[];
+  /** The outside calls that differ. Absent if none does. */
+  readonly calls?: readonly string[];
   readonly rules: DataRules;
   /** The places that are not compared when the order is repeated: those of counted attempts, and of an accepted difference. */
   readonly excused: readonly string[];
@@ -261,6 +265,15 @@ export class Comparison {
     if (deviation === undefined) return undefined;
     const ruleNames = run.brokenRules?.names.map((name) => `rule ${name}`) ?? [];
     const places = [...placesOf(deviation.differences), ...ruleNames];
-    return { ...deviation, run, order, rules: question.rules, places, excused: [...excused, ...deviation.counted] };
+    const calls = differingCallsOf(run, deviation).map(maskOutput);
+    return {
+      ...deviation,
+      run,
+      order,
+      rules: question.rules,
+      places,
+      ...(calls.length > 0 && { calls }),
+      excused: [...excused, ...deviation.counted],
+    };
   }
 }

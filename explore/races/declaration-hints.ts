@@ -5,8 +5,8 @@ import type { UsualReplies } from '../../checkers/serial/allowances/hidden-refus
 import type { Anomaly } from '../../checkers/serial/compare.ts';
 import type { Reply } from '../../checkers/serial/outcome.ts';
 import type { JobFault } from '../../harness/races/jobs.ts';
-import { keyPatternOf } from '../../harness/races/names.ts';
 import type { RaceFinding } from '../../harness/races/results.ts';
+import { differingCallsOf } from './differing-calls.ts';
 import { interruptedJobOf } from './jobs/job-checks.ts';
 import type { Run } from './trials.ts';
 
@@ -25,19 +25,10 @@ export function withComplaintsRefused(run: Run, usualReplies: readonly UsualRepl
   return replies.some((reply, index) => reply !== run.replies[index]) ? { ...run, replies } : undefined;
 }
 
-export function notificationNotes(
-  run: Run,
-  { nearest, differences }: Anomaly,
-  fault: JobFault,
-): RaceFinding['details'] {
-  const rows = new Set(differences.flatMap((each) => each.rows).map(({ actual, serial }) => actual ?? serial));
-  const patterns = [...run.changes, ...nearest.changes].flatMap(({ sent, after }) => {
-    if (sent?.protocol !== 'http' || !rows.has(after!)) return [];
-    return sent.host + keyPatternOf(String(after!.path).replace(/\?.*/s, ''));
-  });
-  const declared = [...new Set(patterns)];
-  const calls = allowances.notifications.rule(differences, interruptedJobOf(run, nearest, fault), declared);
-  if (calls?.rest.length !== 0) return [];
-  const list = declared.map((pattern) => `'${pattern}'`).join(', ');
-  return [{ subject: 'if harmless', text: `add notifications: [${list}] to the target, but only for a mere message` }];
+export function notificationNotes(run: Run, anomaly: Anomaly, fault: JobFault): RaceFinding['details'] {
+  const job = interruptedJobOf(run, anomaly.nearest, fault);
+  const wouldHelp =
+    allowances.notifications.rule(anomaly.differences, job, differingCallsOf(run, anomaly)) !== undefined;
+  const text = "if repeating or losing such a call does no harm, add it to the target's notifications";
+  return wouldHelp ? [{ subject: 'if harmless', text }] : [];
 }

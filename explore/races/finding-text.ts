@@ -138,6 +138,7 @@ export function describeFinding(label: Label, suspect: Suspect): Description {
       subject: each.table === replyTable ? 'bodies' : each.table,
       text: describeTable(each, contrast),
     })),
+    ...(suspect.calls ?? []).map((text) => ({ subject: 'call', text })),
     ...(run.brokenRules ? [{ subject: 'rule', text: run.brokenRules.reason }] : []),
     ...errorsOf(run).map((text) => ({ subject: 'error', text })),
     ...(run.exit ? [{ subject: 'exit', text: run.exit }] : []),

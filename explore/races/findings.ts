@@ -27,7 +27,7 @@ interface Report {
 
 interface Cause {
   finding: RaceFinding;
-  /** The tables and rules of the confirmed difference. */
+  /** The tables, calls, and rules of the confirmed difference. */
   readonly subjects: readonly string[];
   /** The tables that its run has written. */
   readonly writes: readonly string[];
@@ -37,8 +37,9 @@ interface Cause {
 
 const writesOf = ({ run }: Suspect): readonly string[] => resourcesOf(run.statements).writes;
 
-const subjectsOf = ({ differences, run }: Suspect): readonly string[] => [
+const subjectsOf = ({ differences, run, calls = [] }: Suspect): readonly string[] => [
   ...differences.map(({ table }) => table),
+  ...calls,
   ...(run.brokenRules?.names ?? []),
 ];
 
@@ -49,6 +50,8 @@ const isSamePair = (a: PairLabel, b: PairLabel): boolean =>
   a.form === b.form && areSameRequests(a.requests, b.requests);
 
 const union = (a: readonly string[], b: readonly string[]): readonly string[] => [...new Set([...a, ...b])].sort();
+
+const callsOf = ({ calls }: Suspect): Pick<RaceIdentity, 'calls'> => (calls === undefined ? {} : { calls });
 
 /**
  * Other orders of the same pair have the same cause unless they affect a further table. Another pair has it if the two share a
@@ -168,7 +171,7 @@ export class Findings {
   }
 
   #acceptedAs({ requests }: PairLabel, suspect: Suspect): RaceIdentity | undefined {
-    const identity = { kind: suspect.kind, requests, places: suspect.places };
+    const identity = { kind: suspect.kind, requests, places: suspect.places, ...callsOf(suspect) };
     const former =
       suspect.run.brokenRules === undefined
         ? { ...identity, places: suspect.closestPlaces ?? suspect.places }
@@ -212,6 +215,7 @@ export class Findings {
         suspect.places,
         narrower.flatMap((each) => each.finding.places),
       ),
+      ...callsOf(suspect),
       alsoWith: narrower.flatMap((each) => each.finding.alsoWith),
     };
     this.#causes = [

@@ -58,8 +58,9 @@ test('a name only ranks a finding', async () => {
 test('a repeated call names the declaration with which it passes', async () => {
   const application = withJob(() => call('/texts/42'));
   const { findings } = await search(application);
-  expect(JSON.stringify(findings[0].details)).toContain("notifications: ['partner/texts/*']");
-  expect(outcomeOf(await search({ ...application, notifications: ['partner/texts/*'] }), 'crash')).toBe('passed');
+  expect(JSON.stringify(findings[0].details)).toContain('notifications');
+  expect(findings[0].calls).toEqual(['POST partner/texts/*']);
+  expect(outcomeOf(await search({ ...application, notifications: findings[0].calls }), 'crash')).toBe('passed');
 });
 
 test('each allowance has evidence, and names only gaps that exist', () => {

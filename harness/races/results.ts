@@ -14,6 +14,8 @@ export interface RaceIdentity {
   readonly requests: readonly string[];
   /** The tables with an extra or a missing row, and the columns that differ, such as `payment` and `order.total`. */
   readonly places: readonly string[];
+  /** The calls of stand-ins that differ, such as `POST api.example.com/v1/charges`. Absent if none does. */
+  readonly calls?: readonly string[];
 }
 
 /**
