@@ -85,12 +85,12 @@ function followNodeTest() {
 }
 
 /** @param describe Returns the route and the body when the response has ended. */
-function record({ method, url, headers }, response, describe) {
+function record({ method, url, originalUrl = url, headers }, response, describe) {
   const id = ++lastId;
   const pairs = Object.entries(headers).flatMap(([name, values]) =>
     [values].flat().map((each) => [name, String(each)]),
   );
-  write({ event: 'begin', id, test: testName(), method, path: url, headers: pairs });
+  write({ event: 'begin', id, test: testName(), method, path: originalUrl, headers: pairs });
   let hasEnded = false;
   const finish = () => {
     if (hasEnded) return;

@@ -25,7 +25,7 @@ describe('orders', () => {
     await supertest(express().use(express.json()).post('/orders/:id', created)).post('/orders/7?tip=1').send({ a: 1 });
   });
   it('inject', async () => {
-    await fastify().post('/orders/:id', created).inject({ method: 'POST', url: '/orders/7?tip=1', payload: { a: 1 } });
+    await fastify({ rewriteUrl: () => '/orders/8' }).post('/orders/:id', created).inject({ method: 'POST', url: '/orders/7?tip=1', payload: { a: 1 } });
   });
 });`;
 

@@ -21,6 +21,7 @@ settings.configure(
             "PORT": database.port,
         }
     },
+    FORCE_SCRIPT_NAME="/behind-a-proxy",
     INSTALLED_APPS=["django.contrib.auth", "django.contrib.contenttypes"],
     MIDDLEWARE=["django.middleware.csrf.CsrfViewMiddleware", f"{__name__}.teams_middleware"],
     ROOT_URLCONF=__name__,

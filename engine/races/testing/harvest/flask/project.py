@@ -4,8 +4,11 @@ import os
 
 import psycopg
 from flask import Flask, request, session
+from werkzeug.exceptions import NotFound
+from werkzeug.middleware.dispatcher import DispatcherMiddleware
 
 app = Flask(__name__)
+app.wsgi_app = DispatcherMiddleware(NotFound(), {"/v1": app.wsgi_app})
 app.secret_key = "of-the-server"
 app.config["STORE"] = os.environ["DATABASE_URL"]
 
@@ -29,4 +32,4 @@ def test_add():
     client = app.test_client()
     with client.session_transaction() as stored:
         stored["user"] = "ann"
-    assert client.post("/counters/7", data={"amount": 5}).status_code == 200
+    assert client.post("/v1/counters/7", data={"amount": 5}).status_code == 200

@@ -16,6 +16,7 @@ PATCHES = {
         "starlette.applications": "for_starlette.record",
         "unittest.case": "for_unittest.record",
         "unittest.mock": "for_mock.record",
+        "werkzeug.test": "for_flask.note_sent_path",
     },
     "FTEST_HARVEST_TESTS": {
         "_pytest.main": "for_pytest.select",

@@ -82,7 +82,8 @@ def _begin(_handler, request):
     body = request._stream.read()
     request._stream = io.BytesIO(body)
     headers = {"Host": request.META.get("SERVER_NAME"), **request.headers}
-    return protocol.begin(request.method, request.get_full_path(), headers.items(), _context_of(request)), body
+    # The full path would include FORCE_SCRIPT_NAME, which a proxy removes before a server sees it.
+    return protocol.begin(request.method, request.get_full_path_info(), headers.items(), _context_of(request)), body
 
 
 def _end(request, state, status):

@@ -15,8 +15,20 @@ def _headers_of(environ):
             yield name.replace("HTTP_", "", 1).replace("_", "-").title(), value
 
 
+def note_sent_path(module):
+    """Keeps the path that a test client sends, because a middleware may remove a prefix before Flask sees it."""
+    original = module.EnvironBuilder.get_environ
+
+    def get_environ(self):
+        environ = original(self)
+        return {**environ, "ftest.path": environ["PATH_INFO"]}
+
+    module.EnvironBuilder.get_environ = get_environ
+
+
 def _path_of(environ):
-    path = urllib.parse.quote(environ.get("PATH_INFO", "/").encode("latin-1"))
+    sent = environ.get("ftest.path", environ.get("SCRIPT_NAME", "") + environ.get("PATH_INFO", ""))
+    path = urllib.parse.quote("/" + sent.lstrip("/"), encoding="latin-1")
     return f"{path}?{environ['QUERY_STRING']}" if environ.get("QUERY_STRING") else path
 
 
