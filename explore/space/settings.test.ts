@@ -81,3 +81,11 @@ test('excludes nemeses that need more nodes than the user set', () => {
   expect(spaceFor('raft', { nodes: 3 }).nemeses).toContain('membership');
   expect(spaceFor('raft', { nodes: 2 }).nemeses).not.toContain('membership');
 });
+
+test('episodes slow down the disks of a cluster that declares no guarantees', () => {
+  const base = { ...defaultSpec('etcd', 'register', 1, 3), runtime: 'sim', simulator: 'node' };
+  const nemesesOf = (system) => spaceOf(base, new Set(), system, registry, () => false).episodeNemeses;
+  const etcd = registry.targets.get('etcd');
+  expect(nemesesOf({ ...etcd, guarantees: [], guaranteesWith: undefined })).toEqual(['slow-disk']);
+  expect(nemesesOf(etcd)).toBeUndefined();
+});

@@ -109,3 +109,17 @@ test.each([
 ])('%s round-trips', (text) => {
   expect(writeTimedFault(readTimedFault(`at 1 s ${text}`, nodeIds), nodeIds)).toBe(`at 1 s ${text}`);
 });
+
+test.each([
+  ['with', 'fail-call n1 NAME with EIO in "fsync"'],
+  ['with', 'fail-call n1 NAME skip 2 in "fsync"'],
+  ['in', 'fail-call n1 NAME in "fsync"'],
+  ['by', 'delay n1>n2 NAME by 20 ms'],
+  ['for', 'stall n1 NAME for 20 ms in "fsync"'],
+  ['wait', 'start n1 NAME wait 0 ms'],
+  ['on', 'kill n1 NAME n2'],
+  ['on', 'kill n1 NAME on io:fsync'],
+])('a service can be named "%s" in %s', (keyword, entry) => {
+  const read = (name) => JSON.stringify(readTimedFault(`1 s ${entry.replace('NAME', name)}`, ['n1', 'n2', name]));
+  expect(read(keyword)).toBe(read('plain').replaceAll('plain', keyword));
+});

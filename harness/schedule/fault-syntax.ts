@@ -164,10 +164,13 @@ class WordReader {
 /** Whether an entry can end with this trigger: that of a server, or a single word. */
 export const isTriggerName = (name: string): boolean => /^(?:(?:log|status|fsync|io):|[\w-]+$)/.test(name);
 
-function splitAtTrigger(text: string): readonly [entry: string, trigger?: string] {
+function splitAtTrigger(text: string, names: NodeNames): readonly [entry: string, trigger?: string] {
   const masked = text.replace(quotedText, (quoted) => '"'.repeat(quoted.length));
   const keyword = /\son\s+(?=(?:log|status|fsync|io):|[\w-]+\s*$)/.exec(masked);
-  return keyword === null ? [text] : [text.slice(0, keyword.index), text.slice(keyword.index + keyword[0].length)];
+  if (keyword === null) return [text];
+  const trigger = text.slice(keyword.index + keyword[0].length);
+  const areNodes = names.has('on') && names.has(trigger.trim());
+  return areNodes ? [text] : [text.slice(0, keyword.index), trigger];
 }
 
 /**
@@ -182,7 +185,7 @@ export function readTimedFault(
   aliases: readonly string[] = [],
 ): TimedFault {
   const names = new NodeNames(nodeIds, roles, aliases);
-  const [entry, trigger] = splitAtTrigger(text);
+  const [entry, trigger] = splitAtTrigger(text, names);
   const words = new WordReader(entry, names);
   words.skip('at');
   const first = words.peekWord();
@@ -201,8 +204,9 @@ function readFault(words: WordReader, names: NodeNames): Fault {
   if (verb.text === 'cut') return partitionOf(readCut(words, names), names.nodeIds);
   if (!verbs.includes(verb.text)) throw new ScheduleSyntaxError(verb.offset, unknownName('fault', verb.text, verbs));
   const f = verb.text as FaultName;
-  const fields = faultWording[f].syntax
-    .map((part) => [part.field, readPart(part, words, names)] as const)
+  const { syntax } = faultWording[f];
+  const fields = syntax
+    .map((part, index) => [part.field, readPart(part, words, names, keywordsOf(syntax.slice(index + 1)))] as const)
     .filter(([, value]) => value !== undefined);
   const fault = { f, ...Object.fromEntries(fields) } as Fault;
   const problem = problemOfFault(fault);
@@ -210,10 +214,23 @@ function readFault(words: WordReader, names: NodeNames): Fault {
   return fault;
 }
 
-function readPart(part: FieldSyntax, words: WordReader, names: NodeNames): unknown {
+/** Returns the keywords with which these parts can begin. */
+function keywordsOf([first, ...rest]: readonly FieldSyntax[]): readonly string[] {
+  const word = first !== undefined && 'word' in first ? first.word : undefined;
+  return word === undefined ? [] : [word, ...keywordsOf(rest)];
+}
+
+/** A keyword that has its value ends a list of nodes or links, even if a service has that name. */
+function isAtKeyword(words: WordReader, names: NodeNames, keywords: readonly string[]): boolean {
+  const value = words.peek(1);
+  if (value === undefined || !keywords.includes(words.peek()!)) return false;
+  return /^[\d.]+$/.test(value) || !(isLinks(value, names) || keywords.includes(value));
+}
+
+function readPart(part: FieldSyntax, words: WordReader, names: NodeNames, nextKeywords: readonly string[]): unknown {
   switch (part.is) {
     case 'nodes':
-      return readNodes(words, names);
+      return readNodes(words, names, nextKeywords);
     case 'name':
       return words.take(`the name of the ${part.field}`).text;
     case 'version?':
@@ -225,7 +242,7 @@ function readPart(part: FieldSyntax, words: WordReader, names: NodeNames): unkno
     case 'node?':
       return words.peek() === undefined ? undefined : readNode(words.take('a node'), names);
     case 'links':
-      return readLinks(words, names);
+      return readLinks(words, names, nextKeywords);
     case 'duration?':
       return words.skip(part.word) ? readAmount(words, 'ms', exampleOf('ms')) : undefined;
     case 'errno?':
@@ -282,12 +299,9 @@ function readNode(word: Word, names: NodeNames): string {
   throw new ScheduleSyntaxError(word.offset, `expected one node, got "${word.text}": choose ${orList(nodes)}`);
 }
 
-function readNodes(words: WordReader, names: NodeNames): readonly string[] {
+function readNodes(words: WordReader, names: NodeNames, nextKeywords: readonly string[] = []): readonly string[] {
   const found = [...names.read(words.take('a node, such as n1 or leader'))];
-  // Before a number, a word is a keyword such as `wait`, even if a service has that name.
-  const isKeyword = (): boolean =>
-    ['wait', 'for', 'every', 'skip'].includes(words.peek()!) && /^[\d.]+$/.test(words.peek(1) ?? '');
-  while (names.has(words.peek()) && !isKeyword()) found.push(...names.read(words.take('')));
+  while (names.has(words.peek()) && !isAtKeyword(words, names, nextKeywords)) found.push(...names.read(words.take('')));
   return found;
 }
 
@@ -330,7 +344,7 @@ function splitLink(text: string, names: NodeNames): readonly [from: string, way:
   );
 }
 
-function readLinks(words: WordReader, names: NodeNames): readonly Link[] {
+function readLinks(words: WordReader, names: NodeNames, nextKeywords: readonly string[] = []): readonly Link[] {
   const found: Link[] = [];
   const expected = 'links, such as n1-n2, n1>n2, or n1';
   do {
@@ -345,7 +359,7 @@ function readLinks(words: WordReader, names: NodeNames): readonly Link[] {
         if (separator !== '>') found.push({ from: to, to: from });
       }
     }
-  } while (isLinks(words.peek(), names));
+  } while (isLinks(words.peek(), names) && !isAtKeyword(words, names, nextKeywords));
   return found;
 }
 

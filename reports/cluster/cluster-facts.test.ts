@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { quoteLog } from '../../harness/diagnostics/log-tail.ts';
+import { inverseOf } from '../../harness/spec/fault.ts';
 import { History } from '../../history/history.ts';
 import { withHeadline } from '../explain/headline.ts';
 import { withUnsyncedWrites } from './cluster-events.ts';
@@ -71,4 +72,16 @@ test('a crash keeps its last message, and shows the lost write to the file that 
   ];
   const writes = withUnsyncedWrites(clusterTrace, steps).events.filter(({ kind }) => kind === 'unsynced-write');
   expect(writes).toMatchObject([{ text: 'write /INDEX-4: x' }]);
+});
+
+test.each([
+  ['pause', ['fault', 'heal']],
+  ['operate', ['fault']],
+])('the trace shows the end of %s only if its time is known', (f, kinds) => {
+  const lines = [fault(2, f), fault(3, inverseOf(f)), op(6, 'n2', 'read', null)].flat();
+  const own = History.from(lines.map((draft, index) => ({ ...draft, index })));
+  const checkers = { custom: { valid: false, read: own.op(5) } };
+  const failed = withHeadline({ valid: false, checkers, nodeChanges: [] }, own);
+  const { events } = withClusterFacts(failed, own, { spec: {}, nodeIds }, []).clusterTrace;
+  expect(events.map(({ kind }) => kind)).toEqual([...kinds, 'op']);
 });
