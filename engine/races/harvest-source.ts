@@ -175,5 +175,6 @@ export async function harvestSourceOf(
     endedAtMs: harvest.endedAtMs,
     routes: routesOf(harvest).length,
     omitted: harvest.omitted,
+    leftOut: harvest.leftOut,
   };
 }

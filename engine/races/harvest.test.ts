@@ -88,6 +88,18 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     });
   });
 
+  test('finds races at a limit that no test reaches, and between two users', async () => {
+    const program = fixture('node/limits.mjs');
+    const { findings } = await search(targetOf(['node', program, 'serve']), `node ${program}`, {
+      stages: 1,
+      workers: 1,
+    });
+    expect(findings.filter(({ kind }) => kind === 'state')).toMatchObject([
+      { form: 'pair', requests: ['POST /counters', 'POST /counters'], places: ['counters'] },
+      { form: 'pair', requests: ['POST /leave', 'POST /leave'], places: ['counters.total'] },
+    ]);
+  });
+
   test('is reused until a file of the project changes', async () => {
     const [project, before] = [folderWith({ 'rules.js': 'old' }), process.cwd()];
     process.chdir(project);

@@ -5,6 +5,7 @@ import { type Gaps, gapKinds } from '../../harness/races/gaps.ts';
 import type { RequestSource } from '../../harness/races/request-source.ts';
 import type { RaceCounts } from '../../harness/races/results.ts';
 import type { RequestOrigin } from '../../harness/races/trial.ts';
+import { plural } from '../../history/display.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import type { TestRequest } from './test-requests.ts';
 
@@ -14,6 +15,12 @@ export function noteLostRoutes(gaps: Gaps, source: RequestSource, requests: read
   if (source.kind !== 'harvest') return;
   for (const [route, omission] of Object.entries(source.omitted))
     gaps.add('not-harvested', [route], `${gapKinds['not-harvested'].reason}: ${omissions[omission]}`);
+  for (const [route, { requests, variants }] of Object.entries(source.leftOut ?? {}).sort(
+    ([, a], [, b]) => b.variants - a.variants,
+  )) {
+    const kinds = variants === 0 ? '' : `, including ${plural(variants, 'variant')} with other statements`;
+    gaps.add('variants-left-out', [`${route} (${plural(requests, 'request')}${kinds})`]);
+  }
   // A later request of a case meets other data than in its test, and its route has a case of its own.
   for (const { name, origin, followsReset } of requests)
     if (followsReset && origin?.deviation) gaps.add('not-replayed', [`${name} (${origin.deviation})`]);

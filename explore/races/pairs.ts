@@ -6,6 +6,7 @@ import { Gaps } from '../../harness/races/gaps.ts';
 import type { JobFault } from '../../harness/races/jobs.ts';
 import type { RaceForm } from '../../harness/races/results.ts';
 import type { Experiment, Replay } from '../../harness/races/trial.ts';
+import { isDerived, precedesLimit } from './derived-requests.ts';
 import { distanceMax, followersOf, mayWrite } from './followers.ts';
 import { jobPairsOf, rivalsOfJobs } from './jobs/job-pairs.ts';
 import { interruptionsOf, jobHoldsOf, standInResponsesOf } from './orders.ts';
@@ -101,6 +102,8 @@ const namesOf = ({ first, second }: Pick<Pair, 'first' | 'second'>): string =>
 function rankOf(first: TestRequest, second: TestRequest, distance: number): Pair['rank'] {
   if (!first.isWriting || !mayWrite(second)) return 'rewrite';
   const sharesRow = changeSameRow(first, second);
+  if (second.origin?.derivation === 'rival' && second.isWriting && second.reply.kind === 'ok')
+    return sharesRow ? 'sameRow' : 'neighbours';
   if (first.name === second.name && (sharesRow || second.reply.kind !== 'ok')) return 'rivals';
   if (distance === 0) return sharesRow ? 'neighboursOnRow' : 'neighbours';
   return sharesRow ? 'sameRow' : 'sameTable';
@@ -134,10 +137,13 @@ export class PairChooser {
   }
 
   pairsOf(test: RecordedTest): readonly Pair[] {
-    const writing = test.requests.filter(({ isWriting }) => isWriting);
+    // A replay could not recreate the data of a derived request from that request's test alone.
+    const ofTests = test.requests.filter((each) => !isDerived(each));
+    const writing = ofTests.filter(({ isWriting }) => isWriting);
     const alone = writing.flatMap((request) => this.#alone(request, test));
     const chosen = new Set(alone.map(({ first }) => first));
-    const further = nearLimit(test.requests)
+    const atLimits = test.requests.filter(precedesLimit).map((each) => [each, 'beforeLimit'] as const);
+    const further = [...nearLimit(ofTests), ...atLimits]
       .filter(([request]) => !chosen.has(request))
       .map(([request, rank]): Pair => ({ form: 'twice', first: request, second: request, setUps: [[]], rank }));
     const pairs = [...alone, ...further, ...this.#together(test)];
@@ -176,6 +182,7 @@ export class PairChooser {
 
   #postponeVariant(pair: Pair): Pair {
     const { rank, first, second } = pair;
+    if (precedesLimit(first)) return pair;
     const key = JSON.stringify([rank, first.codePath, second.codePath, first.user === second.user]);
     if (this.#codePaths.has(key)) return { ...pair, rank: 'variant' };
     this.#codePaths.add(key);
@@ -223,6 +230,8 @@ export class PairChooser {
         sharesRow,
         createsRowOf(first, second),
         isSameUser,
+        // A derived case differs from others in its data.
+        isDerived(first) && first.index,
       ]);
       const choices = this.#pairKeys.has(key) ? [] : replays.setUpsFor(first, second);
       if (choices.length === 0) {

@@ -16,6 +16,7 @@ import type {
 import { namesRequests } from '../../harness/races/verdict.ts';
 import { capitalize, displayList, plural } from '../../history/display.ts';
 import { agendaOf, type Round } from './agenda.ts';
+import { isDerived } from './derived-requests.ts';
 import { Findings } from './findings.ts';
 import { routeCountsOf } from './harvested-routes.ts';
 import { withJobs } from './jobs/find-jobs.ts';
@@ -108,7 +109,7 @@ export class RaceSearch {
         ({ result: { status, requests } }) => requests.length === 2 && status !== 'not-tested' && status !== 'left-out',
       )
       .flatMap(({ pair }) => [pair.first, pair.second])
-      .filter(({ job }) => job === undefined);
+      .filter((each) => each.job === undefined && !isDerived(each));
     return {
       requests: requests.length,
       writingRequests: requests.filter(({ isWriting }) => isWriting).length,

@@ -9,6 +9,7 @@ import { describeSource } from '../../harness/races/request-source.ts';
 import type { Background, Recording, Statement } from '../../harness/races/trial.ts';
 import { capitalize, plural, truncate } from '../../history/display.ts';
 import { noteBlindSpots } from './blind-spots.ts';
+import { losesOnlyDerived, withUsefulRequests } from './derived-requests.ts';
 import { noteLostRoutes } from './harvested-routes.ts';
 import type { TestJob } from './jobs/test-jobs.ts';
 import { withCredentials } from './session-credentials.ts';
@@ -153,7 +154,9 @@ async function recordWith(trials: Trials, ignored: readonly string[]): Promise<R
   const name = describeSource(trials.source);
   const subject = capitalize(name);
   const report = await trials.record();
-  const { recording: first, exit, failure, brokenRules, isFatal, hints = [] } = report;
+  const { recording, failure, brokenRules, isFatal, hints = [] } = report;
+  const first = recording && withUsefulRequests(recording);
+  const exit = recording && losesOnlyDerived(recording) ? undefined : report.exit;
   const withHints = (text: string | undefined): string => [text, ...hints].join('\n');
   const hasChanges = first?.requests.some(({ changes }) => changes.length > 0);
   const survivesExit = trials.source.kind === 'harvest' && hasChanges;
@@ -173,7 +176,7 @@ async function recordWith(trials: Trials, ignored: readonly string[]): Promise<R
     return `${subject} ran once, but failed with another seed: ${withHints(laterFailure)}`;
 
   const recorded = recordedTwice(first, second);
-  const rules = rulesOf(first, second, recorded, ignored);
+  const rules = rulesOf(recording!, second, recorded, ignored);
   const requests = testRequestsOf(recorded, rules);
   const gaps = gapsOf(first, requests);
   noteBlindSpots(gaps, rules);

@@ -71,6 +71,17 @@ describe('harvests', () => {
     expect(results.counts).toMatchObject({ routesHarvested: 2, routesReplayed: 1, pairs: 1 });
   });
 
+  test('the requests without a case are counted', async () => {
+    const leftOut = { 'POST /a': { requests: 1, variants: 0 }, 'POST /b': { requests: 5, variants: 2 } };
+    const results = await search({ source: { ...source, leftOut }, requests: [from('a', safeDeposit)] });
+    expectGap(
+      'variants-left-out',
+      results,
+      'POST /b (5 requests, including 2 variants with other statements)',
+      'POST /a (1 request)',
+    );
+  });
+
   test('a later request of a case may deviate', async () => {
     const later = from('a', withdrawal, { status: 201 });
     expectNoGap('not-replayed', await search({ source, requests: [from('a', safeDeposit), later] }));

@@ -35,6 +35,8 @@ function requestDigestOf({ statements }: TestRequest): string {
 
 /** Takes the requests of one route. A later request of a harvested case is left out, because its data depends on other routes. */
 export function statementDigestsOf(requests: readonly TestRequest[]): readonly string[] {
-  const leading = requests.filter(({ origin, followsReset }) => origin === undefined || followsReset);
+  const leading = requests.filter(
+    ({ origin, followsReset }) => origin === undefined || (followsReset && !origin.derivation),
+  );
   return [...new Set((leading.length > 0 ? leading : requests).map(requestDigestOf))].sort();
 }

@@ -8,7 +8,7 @@ import type { Repetition } from '../../checkers/serial/learning.ts';
 import type { Change, Effects } from '../../checkers/serial/outcome.ts';
 import { isWarm } from '../../harness/harvest/case-positions.ts';
 import { conflicts, overlaps, resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
-import type { HttpRequest } from '../../harness/races/http-messages.ts';
+import { type HttpRequest, identifiesUser } from '../../harness/races/http-messages.ts';
 import type { AwaitedJob } from '../../harness/races/jobs.ts';
 import { requestNameOf, withoutAction } from '../../harness/races/names.ts';
 import type { RaceJob } from '../../harness/races/results.ts';
@@ -55,8 +55,6 @@ export interface JobFacts extends AwaitedJob, Pick<RaceJob, 'kind'> {
 
 /** A request in the first recording and in the second. If the second lacks it, both are the same. */
 export type RecordedTwice = readonly [RecordedRequest, RecordedRequest];
-
-const credentialHeader = /^(?:authorization|cookie)$|(?:auth|access|session)-token|api-?key|user(?:-id)?$/i;
 
 const namingColumn = /^(?:id|name|user_?name|login|handle|slug|email)$/i;
 
@@ -154,14 +152,17 @@ export function testRequestsOf(requests: readonly RecordedTwice[], rules: DataRu
     const writesWithoutChange =
       statements.some((each) => each.protocol === 'redis' && each.commits) ||
       (reply.kind === 'ok' && effects.rewrites.length > 0);
+    const codePath = codePathOf({ ...recorded, statements }, name, writes);
+    // A harvest has few requests of a route, which it has chosen for their different statements.
+    const variant = recorded.origin === undefined ? [] : [codePath];
     return {
       ...recorded,
       ...effects,
       index,
       name,
-      signature: JSON.stringify([name, reply.kind, reads.toSorted(), writes.toSorted(), effects.places]),
-      codePath: codePathOf({ ...recorded, statements }, name, writes),
-      user: String(request.headers.filter(([header]) => credentialHeader.test(header))),
+      signature: JSON.stringify([name, reply.kind, reads.toSorted(), writes.toSorted(), effects.places, ...variant]),
+      codePath,
+      user: String(request.headers.filter(([header]) => identifiesUser(header))),
       reads,
       writes,
       isWriting: effects.changes.length > 0 || (position[1] === 0 && writesWithoutChange),

@@ -1,73 +1,86 @@
 /** Keeps a few of a suite's requests for each route, as they arrive, so that memory does not grow with the number of tests. */
 
-import { groupBy } from '../../checkers/group-by.ts';
+import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
+import { type Candidate, hasSucceeded, haveSameSettings, type SuiteStatement } from './candidate.ts';
+import { findsRow, keysWith } from './copied-rows.ts';
 import { isOfSessions } from './deviation.ts';
 import { fixtureCasesOf } from './fixture-cases.ts';
 import {
-  type DataCopy,
   type Harvest,
   type HarvestedCase,
   type HarvestedRequest,
   harvestLimits,
+  type LeftOut,
   type Omission,
   type ReadingRequest,
 } from './harvest.ts';
+import { requestKeyOf } from './readdressing.ts';
+import { type Login, rivalCasesOf } from './rival-cases.ts';
+import { type ReachedLimit, TestProgress } from './test-progress.ts';
 
-/** A request that has written, with the data before it. */
-export interface Candidate {
-  readonly request: HarvestedRequest;
-  readonly data: DataCopy;
-  readonly sizeBytes: number;
-  /** The tables in which it has updated rows, and deleted rows. */
-  readonly updates: readonly string[];
-  readonly deletes: readonly string[];
-  /** The tables that it has read before it inserted into them, which is the usual form of a duplicate. */
-  readonly checkedInserts: readonly string[];
-  /** Whether it has searched one of those for a value that it was given, such as a name that must be unique. */
-  readonly checksGivenValue: boolean;
-}
-
-const variantsOfRouteMax = 2;
+const variantsOfRouteMax = 3;
+const limitsOfRouteMax = 2;
 const usualCreatorsMax = 3;
 const sequencesMax = 100;
-
-const hasSucceeded = ({ request }: Candidate): boolean => request.status < 400;
 
 /** Orders the requests of a route by how likely they are to replay, and then to have a race. */
 function byPromise(a: Candidate, b: Candidate): number {
   return (
     Number(hasSucceeded(b)) - Number(hasSucceeded(a)) ||
     Math.sign(a.request.mocks.length) - Math.sign(b.request.mocks.length) ||
-    Number(b.checksGivenValue) - Number(a.checksGivenValue) ||
+    Math.sign(b.checkedValues.length) - Math.sign(a.checkedValues.length) ||
     b.checkedInserts.length - a.checkedInserts.length ||
+    Number(b.checksOtherRows) - Number(a.checksOtherRows) ||
     b.request.writes.length - a.request.writes.length
   );
 }
 
 /** @param isCommon Whether many routes create a table's rows, as they do if a middleware creates a missing one. */
 function likelihoodOf(
-  { request, checkedInserts, checksGivenValue }: Candidate,
+  { request, checkedInserts, checkedValues }: Candidate,
   isCommon: (table: string) => boolean,
 ): number {
   if (request.writes.every(isOfSessions)) return 0;
   if (checkedInserts.every(isCommon)) return 1;
-  return checksGivenValue ? 3 : 2;
+  return checkedValues.length > 0 ? 3 : 2;
 }
 
-const variantOf = ({ request }: Candidate): string => `${request.status} ${request.writes}`;
+/** A value that is the key of another row is a reference, and must stay. */
+function repetitionOf({ request, data, checkedValues }: Candidate): HarvestedCase {
+  const unique = checkedValues.filter((each) => !findsRow(each, data) && keysWith(each.value, data).length === 0);
+  // A segment of the path is more often the subject of the limit.
+  const uniqueValues = unique.map(({ value }) => value).filter((value) => !request.path.split(/[/?]/).includes(value));
+  return { data, requests: [request], derivation: 'repetition', uniqueValues };
+}
 
 export class CaseChooser {
-  /** The best candidates of each route, each with another status or other tables. */
+  /** The best candidates of each route, each of another variant. */
   readonly #byRoute = new Map<string, readonly Candidate[]>();
   /** Two requests that one test has sent in a row, by their routes. */
   readonly #sequences = new Map<string, readonly [Candidate, Candidate]>();
-  /** The latest candidate of each process. */
-  readonly #latest = new Map<number, Candidate>();
+  /** The limits of each route that took the most successes to reach. */
+  readonly #limits = new Map<string, readonly ReachedLimit[]>();
+  /** The number of each route's successes, and their variants. */
+  readonly #successes = new Map<string, { count: number; readonly variants: Set<string> }>();
+  /** The current test of each process. */
+  readonly #tests = new Map<number, TestProgress>();
+  readonly #logins = new WeakMap<Candidate, readonly Login[]>();
   readonly #omitted = new Map<string, Omission>();
   readonly #readers = new Map<string, ReadingRequest>();
 
   get routeCount(): number {
     return new Set([...this.#byRoute.keys(), ...this.#omitted.keys()]).size;
+  }
+
+  /** Takes every request, whether or not it has written, before `add` does. */
+  observe(processId: number, request: HarvestedRequest, statements: readonly SuiteStatement[]): void {
+    const test = this.#testOf(processId, request);
+    test.noteLogin(request, statements);
+    const limit = test.limitShownBy(request, statements);
+    if (limit === undefined || this.#sizeBytes + limit.last.sizeBytes > harvestLimits.totalBytes / 2) return;
+    const limits = [...(this.#limits.get(request.route) ?? []), limit];
+    limits.sort((a, b) => b.successes - a.successes || byPromise(a.last, b.last));
+    this.#limits.set(request.route, limits.slice(0, limitsOfRouteMax));
   }
 
   add(processId: number, candidate: Candidate): void {
@@ -77,12 +90,17 @@ export class CaseChooser {
       this.omit(route, 'size');
       return;
     }
-    const variants = groupBy([...known, candidate].sort(byPromise), variantOf);
+    const variants = groupBy([...known, candidate].sort(byPromise), ({ variant }) => variant);
     const best = [...variants.values()].map(([first]) => first!);
     this.#byRoute.set(route, best.filter((each, i) => i === 0 || hasSucceeded(each)).slice(0, variantsOfRouteMax));
-    const previous = this.#latest.get(processId);
-    if (previous !== undefined) this.#addSequence(previous, candidate);
-    this.#latest.set(processId, candidate);
+    const test = this.#testOf(processId, candidate.request);
+    if (test.latest !== undefined) this.#addSequence(test.latest, candidate);
+    test.noteCandidate(candidate);
+    this.#logins.set(candidate, test.logins);
+    if (!hasSucceeded(candidate)) return;
+    const successes = getOrInsert(this.#successes, route, () => ({ count: 0, variants: new Set<string>() }));
+    successes.count++;
+    successes.variants.add(candidate.variant);
   }
 
   wantsReader(route: string): boolean {
@@ -98,7 +116,7 @@ export class CaseChooser {
   }
 
   /** Every route gets its first case before any gets a second, because a search takes them in this order. */
-  conclude(): Pick<Harvest, 'cases' | 'readers' | 'omitted'> {
+  conclude(): Pick<Harvest, 'cases' | 'readers' | 'omitted' | 'leftOut'> {
     const routes = [...this.#byRoute].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, candidates]) => candidates);
     const creators = groupBy(
       routes.flatMap(([first]) => first!.checkedInserts),
@@ -107,17 +125,23 @@ export class CaseChooser {
     const isCommon = (table: string): boolean =>
       creators.get(table)!.length > Math.max(usualCreatorsMax, routes.length / 2);
     const likelyFirst = routes.sort(([a], [b]) => likelihoodOf(b!, isCommon) - likelihoodOf(a!, isCommon));
-    const best = likelyFirst.map(([first]) => first!);
+    const kept = [...likelyFirst.map(([first]) => first!), ...likelyFirst.flatMap(([, ...others]) => others)];
+    const successes = kept.filter(hasSucceeded);
     const caseOf = (candidates: readonly Candidate[]): HarvestedCase => ({
       data: candidates[0]!.data,
       requests: candidates.map(({ request }) => request),
     });
     return {
       cases: [
-        ...[...best, ...likelyFirst.flatMap(([, ...others]) => others)].map((each) => caseOf([each])),
+        ...kept.map((each) => caseOf([each])),
         ...[...this.#sequences.values()].map(caseOf),
-        ...fixtureCasesOf(best.filter(hasSucceeded)),
+        ...this.#limitCases(kept),
+        ...successes.flatMap((each) => rivalCasesOf(each, this.#logins.get(each)!)),
+        ...fixtureCasesOf(successes),
+        // These come last, because they may exhaust a rate limit that the server keeps in memory.
+        ...successes.map(repetitionOf),
       ],
+      leftOut: this.#leftOut(),
       readers: [...this.#readers.values()],
       omitted: Object.fromEntries(
         [...this.#omitted].filter(([route]) => !this.#byRoute.get(route)?.some(hasSucceeded)),
@@ -125,20 +149,49 @@ export class CaseChooser {
     };
   }
 
+  #testOf(processId: number, { test }: HarvestedRequest): TestProgress {
+    if (this.#tests.get(processId)?.name !== test) this.#tests.set(processId, new TestProgress(test));
+    return this.#tests.get(processId)!;
+  }
+
+  /** A success that has a case of its own is already raced against a copy of itself. */
+  #limitCases(kept: readonly Candidate[]): readonly HarvestedCase[] {
+    return [...this.#limits.values()].flat().flatMap(({ last, refused }): readonly HarvestedCase[] => {
+      const pair = { data: last.data, requests: [last.request, refused] };
+      if (!kept.includes(last)) return [{ ...pair, derivation: 'limit' }];
+      return requestKeyOf(last.request) === requestKeyOf(refused) ? [] : [{ ...pair, derivation: 'rival' }];
+    });
+  }
+
+  #leftOut(): Record<string, LeftOut> {
+    const byRoute = groupBy(this.#kept.filter(hasSucceeded), ({ request }) => request.route);
+    const entries = [...this.#successes].map(([route, { count, variants }]): [string, LeftOut] => {
+      const kept = byRoute.get(route) ?? [];
+      return [
+        route,
+        { requests: count - kept.length, variants: variants.size - new Set(kept.map(({ variant }) => variant)).size },
+      ];
+    });
+    return Object.fromEntries(entries.filter(([, { requests }]) => requests > 0));
+  }
+
+  get #kept(): readonly Candidate[] {
+    const atLimits = [...this.#limits.values()].flat().map(({ last }) => last);
+    return [...new Set([...this.#byRoute.values(), ...this.#sequences.values(), atLimits].flat())];
+  }
+
   get #sizeBytes(): number {
-    const kept = [...this.#byRoute.values(), ...this.#sequences.values()].flat();
-    return kept.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    return this.#kept.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   }
 
   #addSequence(first: Candidate, second: Candidate): void {
     const [one, other] = [first.request, second.request];
     const key = `${one.route} ${other.route}`;
     const canBeRaced =
-      one.test === other.test &&
       one.route !== other.route &&
       [first, second].every(hasSucceeded) &&
       one.writes.some((table) => other.writes.includes(table)) &&
-      JSON.stringify(one.context.settings) === JSON.stringify(other.context.settings);
+      haveSameSettings(one, other);
     if (!canBeRaced || this.#sequences.has(key) || this.#sequences.size === sequencesMax) return;
     if (this.#sizeBytes + first.sizeBytes <= harvestLimits.totalBytes / 2) this.#sequences.set(key, [first, second]);
   }

@@ -1,57 +1,101 @@
-/** Joins the requests of different tests that work on the same fixture, so that an edit can race against a delete. */
+/** Pairs the requests of different tests. One is moved to the data of the other, whose set-up has similar rows with other ids. */
 
-import { groupBy } from '../../checkers/group-by.ts';
-import { withValues } from '../races/values.ts';
-import type { Candidate } from './case-chooser.ts';
-import type { DataCopy, HarvestedCase, HarvestedRequest, TableCopy } from './harvest.ts';
+import { overlaps } from '../races/access.ts';
+import type { Lookup } from '../races/lookups.ts';
+import { type Candidate, haveSameSettings } from './candidate.ts';
+import { counterpartOf, findsRow, isSamePlace, isSameValue, rowCountOf } from './copied-rows.ts';
+import { isOfSessions } from './deviation.ts';
+import type { HarvestedCase, HarvestedRequest } from './harvest.ts';
+import { loginKeyOf, withLoginOf, withLoginValues, withRows } from './readdressing.ts';
 
-const editsMax = 4;
+/** Beyond `unrestricted` pairs, a route gets only `ofRoute`. A replay has few routes, so it keeps the pair of its finding. */
+const pairsMax = { unrestricted: 20, ofRoute: 4, total: 200 };
 
-/** A shorter value is replaced only if it is a whole segment of the path. */
-const distinctLengthMin = 8;
-
-const tablesIn = (data: DataCopy): readonly TableCopy[] => Object.values(data).flatMap(({ tables }) => tables);
-
-/** Each test may create its fixture again, with other ids and times, so only the numbers of rows are compared. */
-const fixtureOf = ({ data, request }: Candidate): string =>
-  JSON.stringify([tablesIn(data).map(({ name, rows }) => [name, rows.length]), request.context.settings]);
-
-/** Maps each value of one copy to the value in the same place of the other, unless that is ambiguous. */
-function counterpartsOf(from: readonly TableCopy[], to: readonly TableCopy[]): ReadonlyMap<string, string> {
-  const pairs = from.flatMap(({ rows }, table) =>
-    rows.flatMap((row, index) => row.map((value, column) => [value, to[table]!.rows[index]![column]] as const)),
-  );
-  const counterparts = new Map<string, string>();
-  for (const [value, all] of groupBy(pairs, ([each]) => each)) {
-    const other = all[0]![1];
-    if (value && other && value !== other && all.every(([, each]) => each === other)) counterparts.set(value, other);
-  }
-  return counterparts;
+interface Move {
+  /** The request whose data is used. */
+  readonly host: Candidate;
+  readonly guest: Candidate;
 }
 
-/** Returns the request as its test would have sent it with the other copy of the fixture. */
-function movedTo(data: DataCopy, { request, data: own }: Candidate, table: string): HarvestedRequest {
-  const all = counterpartsOf(tablesIn(own), tablesIn(data));
-  const [from = [], to = []] = [own, data].map((each) => tablesIn(each).filter(({ name }) => name === table));
-  const ofTable = counterpartsOf(from, to);
-  const path = request.path.replace(/(?<=\/)\d+(?=[/?.]|$)/g, (id) => ofTable.get(id) ?? id);
-  const distinct = new Map([...all].filter(([value]) => value.length >= distinctLengthMin));
-  return withValues({ ...request, path }, distinct);
+const changedBy = ({ updates, deletes }: Candidate): readonly string[] =>
+  [...updates, ...deletes].filter((table) => !isOfSessions(table));
+
+const usedBy = (candidate: Candidate): readonly string[] => [
+  ...new Set([...candidate.reads.filter((table) => !isOfSessions(table)), ...changedBy(candidate)]),
+];
+
+/** Rates a conflict from 0, for none, to 3. */
+function conflictOf({ host, guest }: Move): number {
+  if (overlaps(changedBy(host), changedBy(guest))) return 3;
+  const [ofHost, ofGuest] = [usedBy(host), usedBy(guest)];
+  if (overlaps(host.request.writes, ofGuest) && overlaps(guest.request.writes, ofHost)) return 2;
+  return Number(overlaps(host.deletes, ofGuest) || overlaps(guest.deletes, ofHost));
 }
 
-/** Returns a case for each fixture and table that several routes change. A deletion comes last. */
+/** Counts the guest's tables that have another number of rows. It is infinite if one has lost all. */
+function distanceOf({ host, guest }: Move): number {
+  const counts = usedBy(guest).map((table) => [rowCountOf(table, guest.data), rowCountOf(table, host.data)]);
+  const differing = counts.filter(([own, other]) => own !== other);
+  return differing.some(([, other]) => other === 0) ? Number.POSITIVE_INFINITY : differing.length;
+}
+
+/** Returns the guest's request as its test would have sent it with the host's data. */
+function moved({ host, guest }: Move): HarvestedRequest {
+  const replacementOf = (lookup: Lookup): string | undefined => {
+    if (!findsRow(lookup, guest.data)) return undefined;
+    // A suite that never cleans up still has the guest's own rows, which the host does not use.
+    const isSameFixture = rowCountOf(lookup.table, guest.data) === rowCountOf(lookup.table, host.data);
+    const ofHost = isSameFixture
+      ? undefined
+      : host.conditions.findLast((each) => isSamePlace(each, lookup) && findsRow(each, host.data));
+    return ofHost?.value ?? counterpartOf(lookup, guest.data, host.data);
+  };
+  const request = withRows(guest, replacementOf);
+  const replaced = guest.conditions
+    .map((lookup) => [lookup.value, replacementOf(lookup) ?? lookup.value] as const)
+    .filter(([own, other]) => !isSameValue(own, other));
+  if (replaced.length === 0) return request;
+  const withOwnUser = withLoginValues(request, (value) => replaced.find(([own]) => isSameValue(own, value))?.[1]);
+  // A signed token cannot be given another id.
+  return loginKeyOf(withOwnUser) === loginKeyOf(request) ? withLoginOf(host.request, request) : withOwnUser;
+}
+
+/** A deletion comes last, so that the recording shows what both requests write. */
+function caseOf(move: Move): HarvestedCase {
+  const { host, guest } = move;
+  const requests = [host.request, moved(move)];
+  return {
+    data: host.data,
+    requests: host.deletes.length > guest.deletes.length ? requests.reverse() : requests,
+    derivation: 'moved',
+  };
+}
+
+const areOfOtherTests = ({ request: one }: Candidate, { request: other }: Candidate): boolean =>
+  one.route !== other.route && (one.test !== other.test || one.test === '');
+
+/** Returns at most one case for two routes that conflict. The time is quadratic in the number of candidates. */
 export function fixtureCasesOf(candidates: readonly Candidate[]): readonly HarvestedCase[] {
+  const moves = candidates
+    .flatMap((host) =>
+      candidates
+        .filter((guest) => areOfOtherTests(host, guest) && conflictOf({ host, guest }) > 0)
+        .map((guest) => ({ host, guest })),
+    )
+    .map((move) => ({ ...move, conflict: conflictOf(move), distance: distanceOf(move) }))
+    .filter(({ distance }) => Number.isFinite(distance))
+    .sort((a, b) => b.conflict - a.conflict || a.distance - b.distance);
   const cases = new Map<string, HarvestedCase>();
-  for (const similar of groupBy(candidates, fixtureOf).values()) {
-    for (const table of new Set(similar.flatMap(({ updates }) => updates))) {
-      const edits = similar.filter(({ updates, deletes }) => updates.includes(table) && !deletes.includes(table));
-      const deletions = similar.filter(({ deletes }) => deletes.includes(table));
-      const chosen = [...edits.slice(0, editsMax), ...deletions.slice(0, 1)];
-      if (chosen.length < 2) continue;
-      const { data } = chosen[0]!;
-      const requests = chosen.map((each) => movedTo(data, each, table));
-      cases.set(String(requests.map(({ route }) => route)), { data, requests });
-    }
+  const pairCounts = new Map<string, number>();
+  for (const move of moves) {
+    if (cases.size === pairsMax.total) break;
+    const [one, other] = [move.host.request, move.guest.request];
+    const routes = [one.route, other.route].sort();
+    const hasRoom =
+      cases.size < pairsMax.unrestricted || routes.every((route) => (pairCounts.get(route) ?? 0) < pairsMax.ofRoute);
+    if (!hasRoom || cases.has(String(routes)) || !haveSameSettings(one, other)) continue;
+    cases.set(String(routes), caseOf(move));
+    for (const route of routes) pairCounts.set(route, (pairCounts.get(route) ?? 0) + 1);
   }
   return [...cases.values()];
 }

@@ -49,10 +49,30 @@ export interface ReadingRequest {
   readonly lookups: readonly Lookup[];
 }
 
+/**
+ * The way in which a case is derived from the suite's requests. Only its first request must behave as in a test.
+ *
+ * - `limit`: the last success of a route in a test, and the refusal that followed.
+ * - `rival`: a request, and the same route as another user or for another row.
+ * - `moved`: requests of two tests, with the data of one.
+ * - `repetition`: one request, which is sent until it is refused.
+ */
+export type Derivation = 'limit' | 'rival' | 'moved' | 'repetition';
+
 /** Requests that are sent in order, after the databases have got the data. */
 export interface HarvestedCase<Data = DataCopy> {
   readonly data: Data;
   readonly requests: readonly HarvestedRequest[];
+  readonly derivation?: Derivation;
+  /** The values that each repetition changes, because the application checks that they are new. */
+  readonly uniqueValues?: readonly string[];
+}
+
+/** The successful writing requests of a route that have no case. */
+export interface LeftOut {
+  readonly requests: number;
+  /** The number of ways of using the data that only those requests have. */
+  readonly variants: number;
 }
 
 /** The reasons why a request that writes has no case. */
@@ -75,6 +95,8 @@ export interface Harvest<Data = DataCopy> {
   readonly readers: readonly ReadingRequest[];
   /** The routes that write, but have no case. */
   readonly omitted: Readonly<Record<string, Omission>>;
+  /** By route. */
+  readonly leftOut: Readonly<Record<string, LeftOut>>;
 }
 
 /** The tests of a suite that a replay needs. */
@@ -85,6 +107,7 @@ export interface TestSelection {
 }
 
 export const harvestLimits = {
+  repetitions: 10,
   readers: 2000,
   readerBodyBytes: 2 ** 14,
   bodyBytes: 2 ** 20,

@@ -94,6 +94,14 @@ export const gapKinds = {
       'these harvested requests were not paired with some others that use the same tables, because no case has both',
     remedy: 'Add a test that sends them directly after each other.',
   },
+  'variants-left-out': {
+    reason: 'the suite has further successful requests of these routes, which were not raced',
+    remedy: 'To race one, give --harvest a command for only its test.',
+  },
+  'limit-not-reached': {
+    reason: 'these routes were not refused when a request was repeated, so any limit of theirs may be untested',
+    remedy: 'If one has a limit, make sure that a test reaches it.',
+  },
   'dependent-requests': {
     reason: 'one request of each of these pairs needs a value from the reply to the other',
     remedy: 'To race them, send the earlier request once more before the later.',

@@ -27,3 +27,7 @@ export const headerOf = ({ headers }: HttpMessage, lowerCaseName: string): strin
 export const textOf = (body: string): string => Buffer.from(body, 'latin1').toString();
 
 export const jsonOf = (body: string): Json | undefined => orUndefined(() => parseJson(textOf(body)));
+
+/** Whether a header may say who sends a request. A harvest's context has the forced user. */
+export const identifiesUser = (name: string): boolean =>
+  /^(?:authorization|cookie|x-ftest-context)$|(?:auth|access|session)-token|api-?key|user(?:-id)?$/i.test(name);

@@ -25,7 +25,7 @@ export interface SentStatement extends Resources {
 const embeddedLengthMin = 5;
 const searched = { statementsMax: 100, lengthMax: 16_384 };
 
-const unquoted = (name = ''): string => name.replace(/["`]/g, '');
+export const unquoted = (name = ''): string => name.replace(/["`]/g, '');
 
 function valueAfter(words: readonly string[], operator: number, { parameters }: SqlRequest): string | undefined {
   let at = operator + 1;
@@ -59,8 +59,14 @@ function conditionsOf({ decoded: request, reads, writes }: SentStatement): reado
   });
 }
 
+/** Returns the distinct conditions of a request's first statements, in the order of their first use. */
+export function conditionsIn(statements: readonly SentStatement[]): readonly Lookup[] {
+  const all = statements.slice(0, searched.statementsMax).flatMap(conditionsOf);
+  return [...new Map(all.map((each) => [JSON.stringify(each), each])).values()];
+}
+
 /** Some drivers send a UUID without its hyphens. */
-const withHyphens = (value: string): string =>
+export const withHyphens = (value: string): string =>
   value.replace(/^(\w{8})(\w{4})(\w{4})(\w{4})(\w{12})$/, '$1-$2-$3-$4-$5');
 
 /** A segment of a path, without an extension such as `.json`. */
@@ -74,7 +80,7 @@ export function lookupsOf({ path, body }: Addressed, statements: readonly SentSt
   const isGiven = (value: string): boolean =>
     segments.has(value) || (value.length >= embeddedLengthMin && spellings.some((each) => each.includes(value)));
   const lookups = new Map<string, Lookup>();
-  for (const condition of statements.slice(0, searched.statementsMax).flatMap(conditionsOf)) {
+  for (const condition of conditionsIn(statements)) {
     const place = `${condition.table}.${condition.column}`;
     const value = lookups.has(place) ? undefined : [condition.value, withHyphens(condition.value)].find(isGiven);
     if (value !== undefined) lookups.set(place, { ...condition, value });

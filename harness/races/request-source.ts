@@ -1,6 +1,6 @@
 /** The origins of the requests that `races` uses. A search may combine several. */
 
-import type { Omission } from '../harvest/harvest.ts';
+import type { LeftOut, Omission } from '../harvest/harvest.ts';
 
 /** A source is a part of each trial, so it names large data instead of containing it. */
 export type RequestSource =
@@ -17,6 +17,7 @@ export interface HarvestSource {
   /** The number of routes that write, and those of them that have no case. */
   readonly routes: number;
   readonly omitted: Readonly<Record<string, Omission>>;
+  readonly leftOut?: Readonly<Record<string, LeftOut>>;
 }
 
 export interface HarSource {

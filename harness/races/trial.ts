@@ -8,7 +8,7 @@ import type { ColumnUse } from '../../checkers/serial/allowances/claims.ts';
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import type { Change, Outcome, Reply, RunContext } from '../../checkers/serial/outcome.ts';
 import type { ApplicationStep } from '../causes/application-trace.ts';
-import type { ReadingRequest } from '../harvest/harvest.ts';
+import type { Derivation, ReadingRequest } from '../harvest/harvest.ts';
 import type { Access, Protocol } from './access.ts';
 import type { RaceGap } from './gaps.ts';
 import type { HttpRequest, HttpResponse } from './http-messages.ts';
@@ -198,6 +198,7 @@ export interface RequestOrigin {
   readonly route: string;
   /** A clause that says how it has behaved differently than in that test. */
   readonly deviation?: string | undefined;
+  readonly derivation?: Derivation | undefined;
 }
 
 export interface RecordedRequest {

@@ -36,11 +36,11 @@ export async function saveHarvest(inputs: string, harvest: Harvest): Promise<str
   const [folder, partial] = [join(parent(), hashOf(inputs)), join(parent(), randomUUID())];
   await mkdir(partial, { recursive: true, mode: 0o700 });
   const cases = [];
-  for (const { data, requests } of harvest.cases) {
+  for (const { data, ...rest } of harvest.cases) {
     const text = JSON.stringify(data);
     const file = `${hashOf(text)}.json`;
     await writeFile(join(partial, file), text);
-    cases.push({ data: file, requests });
+    cases.push({ ...rest, data: file });
   }
   await writeFile(join(partial, indexFile), JSON.stringify({ ...harvest, cases } satisfies StoredHarvest));
   // Another command may have saved the same harvest meanwhile.

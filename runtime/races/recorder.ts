@@ -3,19 +3,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Reply, RunContext } from '../../checkers/serial/outcome.ts';
 import { deviationFromTest, missingWrites } from '../../harness/harvest/deviation.ts';
-import type { HarvestedRequest, ReadingRequest } from '../../harness/harvest/harvest.ts';
+import type { Derivation, HarvestedRequest, ReadingRequest } from '../../harness/harvest/harvest.ts';
 import { hasWorkerRole } from '../../harness/harvest/workers.ts';
 import { resourcesOf } from '../../harness/races/access.ts';
 import { mayBeginJob } from '../../harness/races/jobs.ts';
 import { lookupsOf } from '../../harness/races/lookups.ts';
-import type {
-  RecordedRequest,
-  Recording,
-  RequestOrigin,
-  SequenceValues,
-  Statement,
-  TrialReport,
-} from '../../harness/races/trial.ts';
+import type { RecordedRequest, Recording, SequenceValues, Statement, TrialReport } from '../../harness/races/trial.ts';
 import { valuesOf } from '../../harness/races/values.ts';
 import { Application, decompressed } from '../user-tests/application.ts';
 import type { RequestHandler } from '../user-tests/test-proxy.ts';
@@ -63,6 +56,7 @@ export class Recorder {
   #hasReset = false;
   /** The next request as its suite has seen it, if it is harvested. */
   #expected: HarvestedRequest | undefined;
+  #derivation: Derivation | undefined;
   #readers: readonly ReadingRequest[] = [];
   /** Undefined if the data may have changed since it was marked. */
   #markedSequences: SequenceValues | undefined;
@@ -82,7 +76,8 @@ export class Recorder {
     const test = new UserTest(this.#setting, this.#record);
     const failure = await test.run({
       reset: () => (this.#hasReset = true),
-      expect: (request) => (this.#expected = request),
+      expect: (request, derivation) => ([this.#expected, this.#derivation] = [request, derivation]),
+      latest: () => this.#requests.at(-1),
       offer: (readers) => (this.#readers = readers),
     });
     const watchesIdle = this.#setting.trial.watchesIdle && this.#requests.length > 0;
@@ -116,7 +111,7 @@ export class Recorder {
   readonly #record: RequestHandler = async (request, position, client) => {
     if (this.#requests.length === requestsMax)
       throw new Error(`the test sends more than ${requestsMax} requests, which is the limit`);
-    const [watch, followsReset, expected] = [this.#watch, this.#hasReset, this.#expected];
+    const [watch, followsReset, expected, derivation] = [this.#watch, this.#hasReset, this.#expected, this.#derivation];
     this.#hasReset = false;
     let sequences = this.#markedSequences;
     if (sequences === undefined || followsReset || hasWrite(watch.statements)) {
@@ -139,7 +134,9 @@ export class Recorder {
     const isReset = truncates(statements) || deletesAllData(request, statements, effects.changes);
     this.#hasReset ||= isReset;
     const { body, ...reply } = this.#application.replyOf(request, response);
-    const origin = expected && this.#originOf(expected, reply, statements);
+    const isPredictable = expected !== undefined && (derivation === undefined || followsReset);
+    const deviation = isPredictable ? this.#deviationOf(expected, reply, statements) : undefined;
+    const origin = expected && { test: expected.test, route: expected.route, deviation, derivation };
     const exclusion = exclusionOf({ origin, isReset, isOpen: result === 'open' });
     const isKept = mayWrite && response !== undefined && response.body.length <= keptBodyBytesMax;
     this.#requests.push({
@@ -166,10 +163,9 @@ export class Recorder {
     for (const each of statements) if (each.isAfterReply || each.isFromWorker) this.#strayWork.set(each.site, each);
   }
 
-  #originOf(expected: HarvestedRequest, { status }: Reply, statements: readonly Statement[]): RequestOrigin {
+  #deviationOf(expected: HarvestedRequest, { status }: Reply, statements: readonly Statement[]): string | undefined {
     const actual = { status, writes: resourcesOf(statements).writes, tasks: tasksOf(statements) };
-    const deviation = deviationFromTest(expected, actual, this.#hasWorkers);
-    return { test: expected.test, route: expected.route, deviation };
+    return deviationFromTest(expected, actual, this.#hasWorkers);
   }
 
   /**

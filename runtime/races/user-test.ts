@@ -42,6 +42,7 @@ export class UserTest {
     const send = senders[source.kind] as Sender<RequestSource['kind']>;
     const observer: SourceObserver = {
       expect() {},
+      latest: () => undefined,
       offer() {},
       ...listener,
       reset: (position) => {

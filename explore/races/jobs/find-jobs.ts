@@ -5,6 +5,7 @@ import { conflicts, resourcesOf } from '../../../harness/races/access.ts';
 import { jobMsMax, mayBeginJob } from '../../../harness/races/jobs.ts';
 import { distinctInstallations } from '../../../harness/races/queues.ts';
 import type { Background } from '../../../harness/races/trial.ts';
+import { isDerived } from '../derived-requests.ts';
 import { mayWriteItself } from '../followers.ts';
 import { runInOrder } from '../ordered-tasks.ts';
 import type { RecordedTest } from '../recorded-test.ts';
@@ -62,7 +63,7 @@ class JobFinder {
   /** The first watch shows which data rare work uses. It is the only one for an application without jobs. */
   async watchAll(width: number): Promise<void> {
     const { requests, gaps, strayWork, queues } = this.#test;
-    const usable = requests.filter((each) => each.exclusion === undefined && mayWriteItself(each));
+    const usable = requests.filter((each) => each.exclusion === undefined && !isDerived(each) && mayWriteItself(each));
     const last = usable.findLast(({ isWriting }) => isWriting) ?? usable.at(-1);
     if (last === undefined) return;
     await this.#watchFirst(last, strayWork.length > 0 ? this.#background.watchedMs : 0);

@@ -3,8 +3,10 @@
 import { request as startRequest } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { caseAt, isWarm, startOfCase, warmUpCases } from '../../../harness/harvest/case-positions.ts';
-import type { DataCopy, HarvestedRequest } from '../../../harness/harvest/harvest.ts';
+import type { DataCopy, HarvestedCase, HarvestedRequest } from '../../../harness/harvest/harvest.ts';
+import { mayApproachLimit, requestsOf } from '../../../harness/harvest/repetitions.ts';
 import { hasWorkerRole } from '../../../harness/harvest/workers.ts';
+import type { RecordedRequest } from '../../../harness/races/trial.ts';
 import { protocolOfUrl } from '../../../harness/systems/databases.ts';
 import { contextHeader } from '../../harvest/adapter-files.ts';
 import { copiers } from '../../harvest/copies/copiers.ts';
@@ -54,6 +56,41 @@ function describeSetUpError(error: unknown): string {
 const isOwnDefect = (error: unknown): boolean =>
   (error instanceof TypeError || error instanceof RangeError || error instanceof SyntaxError) && !('code' in error);
 
+/** Resolves with the recorded requests. An experiment has none, and ends the case at its own position. */
+async function sendCase(
+  url: string,
+  harvested: HarvestedCase<string>,
+  { observer }: SenderSetting,
+): Promise<readonly RecordedRequest[]> {
+  const { derivation } = harvested;
+  const recorded: RecordedRequest[] = [];
+  for (const request of requestsOf(harvested)) {
+    observer.expect(request, derivation);
+    await send(url, request);
+    const latest = observer.latest();
+    if (latest === undefined) continue;
+    recorded.push(latest);
+    if (derivation === 'repetition' ? !mayApproachLimit(latest) : derivation && latest.exclusion) break;
+  }
+  return recorded;
+}
+
+/** A derived case is recorded only if its requests have replayed with the data of their own tests. */
+function isWorthRecording(
+  { requests, derivation }: HarvestedCase<string>,
+  replayed: readonly RecordedRequest[],
+): boolean {
+  if (derivation === undefined || derivation === 'limit') return true;
+  return requests.every(({ route, test }) =>
+    replayed.some(
+      (each) =>
+        each.origin?.route === route &&
+        each.origin.test === test &&
+        (derivation !== 'repetition' || mayApproachLimit(each)),
+    ),
+  );
+}
+
 export const sendHarvest: Sender<'harvest'> = async ({ folder }, setting) => {
   const { trial, urls, stopped, observer, gaps, scope } = setting;
   const [url = ''] = urls.values();
@@ -62,27 +99,29 @@ export const sendHarvest: Sender<'harvest'> = async ({ folder }, setting) => {
   const warmsUp = trial.experiment !== undefined && isWarm(trial.experiment);
   const hasWorkers = hasWorkerRole(setting.test, setting.system);
   observer.offer(readers);
-  for (const [index, { data, requests }] of cases.entries()) {
+  const replayed: RecordedRequest[] = [];
+  for (const [index, harvested] of cases.entries()) {
+    const { data, requests, derivation } = harvested;
     if (warmsUp && index === warmUpCases) {
       await sleep(warmUpJobsMs);
       scope.checkpoint?.();
     }
-    if (index !== (wanted ?? index) && !(warmsUp && index < warmUpCases)) continue;
+    if (index !== (wanted ?? index) && !(warmsUp && index < warmUpCases && derivation === undefined)) continue;
     if (wanted === undefined && index > 0 && index % casesPerNotice === 0)
       scope.announce?.(`recorded ${index} of ${cases.length} cases with seed ${setting.test.spec.seed}`);
+    if (wanted === undefined && !isWorthRecording(harvested, replayed)) continue;
     try {
       await load(readCaseData(folder, data), setting);
       observer.reset(startOfCase(index));
-      for (const request of requests) {
-        observer.expect(request);
-        await send(url, request);
-      }
+      const recorded = await sendCase(url, harvested, setting);
+      if (derivation === undefined) replayed.push(...recorded.filter(({ exclusion }) => exclusion === undefined));
       if (warmsUp && hasWorkers && index < warmUpCases) await sleep(trial.experiment.background.pollMs + warmUpJobsMs);
     } catch (error) {
       if (stopped.aborted) return undefined;
       if (isOwnDefect(error)) throw error;
       if (index === wanted) return describeSetUpError(error);
-      gaps.add('not-replayed', [`${requests[0]!.route} (${describeSetUpError(error)})`]);
+      if (derivation === undefined || derivation === 'limit')
+        gaps.add('not-replayed', [`${requests[0]!.route} (${describeSetUpError(error)})`]);
     }
   }
   return undefined;

@@ -1,7 +1,7 @@
-import type { HarvestedRequest, ReadingRequest } from '../../../harness/harvest/harvest.ts';
+import type { Derivation, HarvestedRequest, ReadingRequest } from '../../../harness/harvest/harvest.ts';
 import type { Gaps } from '../../../harness/races/gaps.ts';
 import type { RequestSource } from '../../../harness/races/request-source.ts';
-import type { Position } from '../../../harness/races/trial.ts';
+import type { Position, RecordedRequest } from '../../../harness/races/trial.ts';
 import type { TestUrls } from '../../user-tests/test-urls.ts';
 import type { TrialSetting } from '../setting.ts';
 
@@ -10,7 +10,9 @@ export interface SourceObserver {
   /** Notes that the source has replaced all data, and that its next request follows this position. */
   reset(position: Position): void;
   /** Notes how the next request has behaved in its test. */
-  expect(request: HarvestedRequest): void;
+  expect(request: HarvestedRequest, derivation?: Derivation): void;
+  /** Returns the request that was answered last, or undefined in an experiment. */
+  latest(): RecordedRequest | undefined;
   /** Notes requests that the source does not send. */
   offer(readers: readonly ReadingRequest[]): void;
 }

@@ -4,14 +4,14 @@
  */
 
 import { getOrInsert } from '../../../checkers/group-by.ts';
+import { candidateOf, type SuiteStatement, tablesWritten } from '../../../harness/harvest/candidate.ts';
 import { CaseChooser } from '../../../harness/harvest/case-chooser.ts';
 import { isOfSessions } from '../../../harness/harvest/deviation.ts';
 import { type DataCopy, harvestLimits, type Omission } from '../../../harness/harvest/harvest.ts';
 import { AccessReader, resourcesOf } from '../../../harness/races/access.ts';
 import type { HttpRequest } from '../../../harness/races/http-messages.ts';
-import { lookupsOf, type SentStatement } from '../../../harness/races/lookups.ts';
+import { lookupsOf } from '../../../harness/races/lookups.ts';
 import { requestNameOf } from '../../../harness/races/names.ts';
-import type { Footprint, Verb } from '../../../harness/statements/footprint.ts';
 import { isSqlProtocol } from '../../../harness/systems/databases.ts';
 import { copiers } from '../../harvest/copies/copiers.ts';
 import type { GatedRequest } from '../../holds/gates.ts';
@@ -25,7 +25,7 @@ interface OpenRequest {
   readonly begin: BeginEvent;
   readonly seenAtMs: number;
   /** Its SQL statements that use data. */
-  readonly accesses: (Footprint & SentStatement)[];
+  readonly accesses: SuiteStatement[];
   /** Present from its first write. */
   copied?: Promise<void>;
   data?: DataCopy | Omission;
@@ -40,16 +40,6 @@ const recentConnectionsMax = 200;
 
 /** These describe the test's connection, or a body that is now sent whole. */
 const transportHeader = /^(?:connection|keep-alive|transfer-encoding|content-length|expect|upgrade)$/i;
-
-const tablesWritten = (accesses: readonly Footprint[], wanted?: Verb): readonly string[] =>
-  [...new Set(accesses.flatMap(({ verb, writes }) => (verb === (wanted ?? verb) ? writes : [])))].sort();
-
-const checkedInsertsOf = (accesses: readonly Footprint[]): readonly string[] =>
-  tablesWritten(accesses, 'insert').filter(
-    (table) =>
-      !isOfSessions(table) &&
-      accesses.find(({ reads, writes }) => [...reads, ...writes].includes(table))?.verb === 'select',
-  );
 
 export class RequestCollector {
   readonly chooser = new CaseChooser();
@@ -121,9 +111,9 @@ export class RequestCollector {
     const request = requests.get(end.id);
     requests.delete(end.id);
     if (request !== undefined && tablesWritten(request.accesses).every(isOfSessions)) this.#noteReader(request, end);
-    // A GET that has failed in its test has usually written only to a log of errors.
-    if (request?.copied === undefined || (end.status >= 500 && request.begin.method === 'GET')) return;
-    const concluded = request.copied.then(() => {
+    if (request === undefined) return;
+    // A request without a write also waits, so that the chooser gets all in their order.
+    const concluded = Promise.resolve(request.copied).then(() => {
       this.#conclude(request, end, processId);
       this.#concluding.delete(concluded);
     });
@@ -150,10 +140,15 @@ export class RequestCollector {
     request.data ??= entries.length === copies.length ? Object.fromEntries(entries) : 'unreadable';
   }
 
-  #conclude({ begin, accesses, data = 'unreadable' }: OpenRequest, end: EndEvent, processId: number): void {
+  #conclude({ begin, accesses, copied, data = 'unreadable' }: OpenRequest, end: EndEvent, processId: number): void {
     const { test, context = {}, mocks = [] } = begin;
     const message = messageOf(begin, end);
     const route = routeOf(message, end.route);
+    const writes = tablesWritten(accesses);
+    const request = { ...message, test: test ?? '', route, context, mocks, status: end.status, writes };
+    this.chooser.observe(processId, request, accesses);
+    // A GET that has failed in its test has usually written only to a log of errors.
+    if (copied === undefined || (end.status >= 500 && begin.method === 'GET')) return;
     const sizeBytes = JSON.stringify(data).length + message.body.length;
     if (end.status >= 500) this.chooser.omit(route, 'failed');
     else if (typeof data === 'string') this.chooser.omit(route, data);
@@ -163,19 +158,7 @@ export class RequestCollector {
       hasLargeTable(data)
     )
       this.chooser.omit(route, 'size');
-    else {
-      const writes = tablesWritten(accesses);
-      const checkedInserts = checkedInsertsOf(accesses);
-      this.chooser.add(processId, {
-        request: { ...message, test: test ?? '', route, context, mocks, status: end.status, writes },
-        data,
-        sizeBytes,
-        updates: tablesWritten(accesses, 'update'),
-        deletes: tablesWritten(accesses, 'delete'),
-        checkedInserts,
-        checksGivenValue: lookupsOf(message, accesses).some(({ table }) => checkedInserts.includes(table)),
-      });
-    }
+    else this.chooser.add(processId, candidateOf({ request, data, sizeBytes }, accesses));
   }
 }
 

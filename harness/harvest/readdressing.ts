@@ -1,0 +1,93 @@
+/**
+ * Gives a harvested request other rows or another user. Each result is a guess, but also a request that a client could send. The
+ * recording shows whether it is worth racing.
+ */
+
+import { type Field, withFields } from '../races/fields.ts';
+import { identifiesUser } from '../races/http-messages.ts';
+import type { Lookup } from '../races/lookups.ts';
+import type { Candidate } from './candidate.ts';
+import { isSameValue, keysWith } from './copied-rows.ts';
+import type { HarvestedRequest, RequestContext } from './harvest.ts';
+
+/** A shorter value may equal a key by chance. */
+const distinctLengthMin = 8;
+
+/** Bounds the work for a large body. */
+const fieldsMax = 200;
+
+/** Whether a field such as `teamId` or `/teams/1` is spelled like the table or the column. */
+function resembles({ name, owner = '' }: Field, { table, column }: Lookup): boolean {
+  const stem = (name || owner).toLowerCase().replace(/(?:_?ids?|e?s)$/, '');
+  return stem !== '' && `${table} ${column}`.toLowerCase().includes(stem);
+}
+
+/** Small ids occur in many tables. A foreign key that is only inserted is in no condition. */
+function lookupOf(field: Field, { conditions, data }: Candidate): Lookup | undefined {
+  const searched = conditions.filter(({ value }) => isSameValue(value, field.value));
+  const all = [...searched, ...keysWith(field.value, data)];
+  return all.find((each) => resembles(field, each)) ?? (field.value.length < distinctLengthMin ? searched : all)[0];
+}
+
+/** Replaces the fields of the path and the body that name rows. */
+export function withRows(
+  candidate: Candidate,
+  replacementOf: (lookup: Lookup) => string | undefined,
+): HarvestedRequest {
+  const { request } = candidate;
+  const headers = request.headers.filter(([name]) => name.toLowerCase() === 'content-type');
+  let count = 0;
+  const { path, body } = withFields({ ...request, headers, role: '', port: 0 }, (field) => {
+    const lookup = ++count > fieldsMax ? undefined : lookupOf(field, candidate);
+    const replacement = lookup && replacementOf(lookup);
+    return replacement === field.value ? undefined : replacement;
+  });
+  return { ...request, path, body };
+}
+
+type Replacer = (value: string) => string | undefined;
+
+function withLeaves(data: unknown, replace: Replacer): unknown {
+  if (typeof data === 'string') return replace(data) ?? data;
+  if (typeof data === 'number') {
+    const number = Number(replace(String(data)));
+    return Number.isSafeInteger(number) ? number : data;
+  }
+  if (typeof data !== 'object' || data === null) return data;
+  if (Array.isArray(data)) return data.map((item) => withLeaves(item, replace));
+  return Object.fromEntries(Object.entries(data).map(([name, value]) => [name, withLeaves(value, replace)]));
+}
+
+/** Replaces whole values in the request's credentials and in its context, so a signed token stays intact. */
+export function withLoginValues(request: HarvestedRequest, replace: Replacer): HarvestedRequest {
+  const { settings: _, ...forced } = request.context;
+  const inHeader = (text: string): string =>
+    text.replace(/[^\s;=]+/g, (word) => replace(word)?.match(/^[!-~]+$/)?.[0] ?? word);
+  return {
+    ...request,
+    headers: request.headers.map(([name, value]) => [name, identifiesUser(name) ? inHeader(value) : value]),
+    context: { ...request.context, ...(withLeaves(forced, replace) as RequestContext) },
+  };
+}
+
+export function loginValuesOf(request: HarvestedRequest): readonly string[] {
+  const values: string[] = [];
+  withLoginValues(request, (value) => void values.push(value));
+  return values.slice(0, fieldsMax);
+}
+
+export const loginKeyOf = (request: HarvestedRequest): string => JSON.stringify(loginValuesOf(request));
+
+/** Returns the request with the credentials and the context of another. */
+export const withLoginOf = (other: HarvestedRequest, request: HarvestedRequest): HarvestedRequest => ({
+  ...request,
+  headers: [
+    ...request.headers.filter(([name]) => !identifiesUser(name)),
+    ...other.headers.filter(([name]) => identifiesUser(name)),
+  ],
+  context: other.context,
+});
+
+/** Equal for requests that one user sends with the same content. */
+export const requestKeyOf = (request: HarvestedRequest): string =>
+  JSON.stringify([request.method, request.path, request.body, loginKeyOf(request)]);
