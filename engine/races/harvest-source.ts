@@ -10,8 +10,9 @@ import { SpecError } from '../../harness/spec/spec.ts';
 import { type ContainerSystem, identityPorts } from '../../harness/systems/container-system.ts';
 import { databasePorts, descriptorOf, protocolOfUrl, urlsOf } from '../../harness/systems/databases.ts';
 import { displayList, displayText, plural } from '../../history/display.ts';
-import { findHarvest, readHarvest, saveHarvest } from '../../runtime/harvest/stored-harvest.ts';
+import { findHarvest, type NewHarvest, readHarvest, saveHarvest } from '../../runtime/harvest/stored-harvest.ts';
 import { type HarvestedSuite, type HarvestSetting, harvestSuite } from '../../runtime/real/harvest/harvest-suite.ts';
+import { migrationKeysOf } from '../../runtime/real/harvest/temporary-databases.ts';
 import { projectHash } from '../../targets/real/databases/inputs.ts';
 import type { Session } from '../progress.ts';
 import { build, version } from '../version.ts';
@@ -87,7 +88,7 @@ function explain({ advice, exitCode, output }: HarvestedSuite, reason: string): 
 const describe = (harvest: Harvest<unknown>): string =>
   `${plural(harvest.requests, 'request')} and ${plural(routesOf(harvest).length, 'writing route')}`;
 
-async function harvestAll(setting: HarvestSetting): Promise<Harvest> {
+async function harvestAll(setting: HarvestSetting): Promise<NewHarvest> {
   setting.announce('harvesting: running the command once, with temporary databases and without a network');
   const suite = await harvestSuite(setting);
   if (suite.harvest.cases.length === 0) throw SpecError.invalidValue(explainEmpty(suite));
@@ -102,7 +103,7 @@ async function harvestAll(setting: HarvestSetting): Promise<Harvest> {
 const missingIn = ({ cases }: Harvest, tests: readonly string[]): readonly string[] =>
   tests.filter((name) => !cases.some(({ requests }) => requests.some(({ test }) => test === name)));
 
-async function harvestOnly({ tests, skipsOthers }: TestSelection, setting: HarvestSetting): Promise<Harvest> {
+async function harvestOnly({ tests, skipsOthers }: TestSelection, setting: HarvestSetting): Promise<NewHarvest> {
   const notice = displayText(`harvesting ${displayList(tests)}`);
   if (skipsOthers) {
     setting.announce(notice);
@@ -146,6 +147,7 @@ export async function harvestSourceOf(
     selection,
     variables,
     system.databases,
+    migrationKeysOf(test, system),
     projectHash(),
   ]);
 

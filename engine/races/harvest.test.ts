@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -116,6 +116,30 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     expect(await firstNotice()).toMatch(/^harvesting/);
   });
 
+  test('migrates once, leaves the project alone, and gives generated files to the server', async () => {
+    const [project, before] = [folderWith({}), process.cwd()];
+    process.chdir(project);
+    onTestFinished(() => process.chdir(before));
+    const script = `psql "$DATABASE_URL?sslmode=require" -f ${fixture('schema.sql')} && echo 'import(process.argv[2])' > source`;
+    const target = targetOf(['node', 'dist/main.mjs', nodeServer[1]], { db: { kind: 'postgres', migrate: ['sh', '-c', script] } });
+    const messages = [];
+    const onProgress = ({ message }) => messages.push(message);
+    await expect(search(target, 'true', { onProgress })).rejects.toThrow('sent no request');
+    const command = `mkdir dist && cp source dist/main.mjs && ${nodeSuite}`;
+    const { counts } = await search(target, command, { onProgress, ...onlyRecording });
+    expect(counts).toMatchObject({ routesReplayed: 2 });
+    expect(messages.filter((text) => /running the migration/.test(text))).toHaveLength(1);
+    expect(readdirSync(project)).toEqual([]);
+  });
+
+  test('answers at any host, with any login, and with TLS', async () => {
+    const target = targetOf(nodeServer, { ...postgres, cache: { kind: 'redis' } }, { PGSSLMODE: 'no-verify' });
+    const variables =
+      'DATABASE_URL=postgres://ann:secret@db.test:6543/shop?sslmode=verify-full REDIS_URL=rediss://ann:secret@cache.test';
+    const { counts } = await search(target, `${variables} ${nodeSuite}`, onlyRecording);
+    expect(counts).toMatchObject({ routesHarvested: 3, routesReplayed: 2 });
+  });
+
   test('goes on after a case has ended the server', async () => {
     const results = await search(
       targetOf(nodeServer, postgres, { EXITS_WITHOUT_MOCK: '1' }),
@@ -137,7 +161,8 @@ describe.skipIf(!canSimulate)('a harvest', () => {
 
   test.skipIf(!findProgram('mariadbd'))('reads uncommitted fixtures from MySQL', async () => {
     const target = targetOf(nodeServer, { db: { kind: 'mariadb', schema: fixture('schema.sql') } });
-    expect((await search(target, nodeSuite, onlyRecording)).counts).toMatchObject({
+    const url = 'mysql://ann:secret@localhost/shop?ssl={}&socketPath=$MYSQL_UNIX_PORT';
+    expect((await search(target, `DATABASE_URL="${url}" ${nodeSuite}`, onlyRecording)).counts).toMatchObject({
       routesHarvested: 3,
       routesReplayed: 2,
     });
@@ -194,7 +219,9 @@ describe.skipIf(!canSimulate)('a harvest', () => {
       const target = targetOf([...manage, 'runserver', '--noreload', '0.0.0.0:3000'], {
         db: { kind: 'postgres', migrate: [...manage, 'migrate'], inputs: [fixture('django')] },
       });
-      const results = await search(target, `${manage.join(' ')} test __main__`, untilFindings(1));
+      const log = join(folderWith({}), 'log');
+      const results = await search(target, `${manage.join(' ')} test -v 2 __main__ > ${log}`, untilFindings(1));
+      expect(readFileSync(log, 'utf8')).toContain('No migrations to apply');
       expect(results.counts).toMatchObject({ routesHarvested: 3, routesReplayed: 2 });
       expect(subjectsOf(results, 'not-replayed')).toEqual([
         'POST /upgrade (got 402 instead of 200, and its test mocks is_licensed)',

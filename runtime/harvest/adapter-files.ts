@@ -12,6 +12,9 @@ type Variables = Readonly<Record<string, string | undefined>>;
 /** The header that names a request's context. */
 export const contextHeader = 'X-Ftest-Context';
 
+/** PostgreSQL's clients would otherwise use TLS whenever it is offered, which only costs time. Their own settings override this. */
+export const tlsOnlyIfRequired = { PGSSLMODE: 'disable' };
+
 const folderOnNodes = '/etc/ftest-adapters';
 
 let sources: ReadonlyMap<string, string> | undefined;
@@ -72,7 +75,7 @@ function contextFilesOf(harvestFolder: string): Files {
 /** Lets a simulated server restore the contexts of a harvest. */
 export const withReplayAdapters = (plan: ContainerPlan, harvestFolder: string): ContainerPlan =>
   withAdapters(
-    plan,
+    { ...plan, environment: { ...tlsOnlyIfRequired, ...plan.environment } },
     { FTEST_HARVEST_CONTEXTS: `${folderOnNodes}/contexts` },
     getOrInsert(contextFiles, harvestFolder, () => contextFilesOf(harvestFolder)),
   );

@@ -4,13 +4,36 @@ import { createHash, randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { mkdir, readdir, rename, rm, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { deserialize, serialize } from 'node:v8';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { getOrInsert } from '../../checkers/group-by.ts';
 import type { DataCopy, Harvest, RequestContext } from '../../harness/harvest/harvest.ts';
 import { cacheFolder } from '../../harness/support/cache-folder.ts';
+import type { PreparedData } from '../../harness/systems/databases.ts';
+import type { TreeEntry } from '../disk/file-tree.ts';
+import type { GeneratedFile } from './generated-files.ts';
 
 /** A further harvest stays as long as a search may still be reading it. */
 const kept = { harvests: 4, inUseMs: 12 * 3_600_000 };
 const indexFile = 'harvest.json';
+const outputsFile = 'outputs.gz';
+
+/** The data of a database after its migration. */
+export interface MigratedData {
+  readonly volumes: readonly (readonly TreeEntry[])[];
+  readonly prepared: PreparedData | undefined;
+}
+
+/** The results of a harvest's commands with which the simulated nodes start. */
+export interface HarvestOutputs {
+  readonly files: readonly GeneratedFile[];
+  /** By the id of the database's node. */
+  readonly migrated: ReadonlyMap<string, MigratedData>;
+}
+
+export interface NewHarvest extends Harvest {
+  readonly outputs?: HarvestOutputs;
+}
 
 /** Its cases name the files that have their data. */
 export type StoredHarvest = Harvest<string>;
@@ -32,9 +55,10 @@ export async function findHarvest(inputs: string): Promise<string | undefined> {
 }
 
 /** Resolves with the folder, and removes the harvests that were used longest ago. */
-export async function saveHarvest(inputs: string, harvest: Harvest): Promise<string> {
+export async function saveHarvest(inputs: string, { outputs, ...harvest }: NewHarvest): Promise<string> {
   const [folder, partial] = [join(parent(), hashOf(inputs)), join(parent(), randomUUID())];
   await mkdir(partial, { recursive: true, mode: 0o700 });
+  if (outputs !== undefined) await writeFile(join(partial, outputsFile), gzipSync(serialize(outputs), { level: 1 }));
   const cases = [];
   for (const { data, ...rest } of harvest.cases) {
     const text = JSON.stringify(data);
@@ -63,3 +87,13 @@ export const readHarvest = (folder: string): StoredHarvest =>
 
 export const readCaseData = (folder: string, file: string): DataCopy =>
   JSON.parse(readFileSync(join(folder, file), 'utf8'));
+
+/** Only one is kept, because a database has tens of megabytes. */
+let latest: { readonly folder: string; readonly outputs: HarvestOutputs | undefined } | undefined;
+
+export function readHarvestOutputs(folder: string): HarvestOutputs | undefined {
+  const path = join(folder, outputsFile);
+  if (latest?.folder !== folder)
+    latest = { folder, outputs: existsSync(path) ? deserialize(gunzipSync(readFileSync(path))) : undefined };
+  return latest.outputs;
+}

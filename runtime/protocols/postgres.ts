@@ -387,3 +387,8 @@ export function postgresDecoder(exchanges: Exchanges): Decoder {
     },
   };
 }
+
+const sslRequest = Buffer.from('0000000804d2162f', 'hex');
+
+/** Whether a message asks for TLS. The server agrees with the byte `S`. */
+export const isSslRequest = (bytes: Buffer): boolean => sslRequest.equals(bytes);

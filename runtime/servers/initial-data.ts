@@ -22,6 +22,7 @@ import {
 import type { PreparedData } from '../../harness/systems/databases.ts';
 import { tlsFilesBeside } from '../../harness/systems/tls.ts';
 import { displayText } from '../../history/display.ts';
+import type { GeneratedFile } from '../harvest/generated-files.ts';
 import type { Sandbox } from '../pods/sandbox.ts';
 import { withTimeout } from '../with-timeout.ts';
 import { CommandOutput } from './command-output.ts';
@@ -43,13 +44,21 @@ export async function removeInitialData(): Promise<void> {
   for (const folder of [entryFolder(), emptyEntryFolder()]) await rm(folder, { recursive: true, force: true });
 }
 
+/** Runs migrations on a private view of the project, whose files are therefore cached with the data. */
+export interface IsolatedMigration {
+  readonly execute: Execute;
+  /** Returns undefined if they cannot all be cached. */
+  generatedFiles(): readonly GeneratedFile[] | undefined;
+  restore(file: GeneratedFile): Promise<void>;
+}
+
 /** A runtime's access to the volumes of a node that has been created but not started. */
 export interface NewVolumes {
   /** Identifies the programs, and changes whenever they do. */
   readonly installation: string;
   readonly announce?: Announce | undefined;
-  /** Runs a migration. Default: as an ordinary process of this machine. */
-  readonly execute?: Execute | undefined;
+  /** Default: a migration is an ordinary process of this machine. */
+  readonly migration?: IsolatedMigration | undefined;
   /** Returns another sandbox with the same volumes. */
   sandboxFor(plan: ContainerPlan): Sandbox;
   /** Returns an archive of a volume. */
@@ -64,7 +73,11 @@ interface Entry {
   readonly archives: readonly Buffer[];
   readonly prepared: PreparedData | undefined;
   readonly createdAtMs: number;
+  readonly files?: readonly GeneratedFile[];
 }
+
+/** A generated file may have a secret, and the GitHub action does not share an entry with this suffix. */
+const withFilesSuffix = '.private';
 
 /** An entry lacks the migration's command, because that may have a secret, and CI systems share their caches. */
 export function withCommand(
@@ -83,24 +96,29 @@ export async function fillVolumes(
   access: NewVolumes,
 ): Promise<PreparedData | undefined> {
   const { volumes = [], preparation } = plan;
-  const unpack = async ({ archives }: Entry): Promise<void> => {
+  const migration = preparation?.migrate && access.migration;
+  const unpack = async ({ archives, files = [] }: Entry): Promise<void> => {
+    for (const file of files) await migration?.restore(file);
     for (const [i, folder] of volumes.entries()) await access.unpack(folder, archives[i] as Buffer);
   };
-  const pack = async (prepared: PreparedData | undefined): Promise<Entry> => ({
+  const pack = async (prepared: PreparedData | undefined, files: readonly GeneratedFile[]): Promise<Entry> => ({
+    files,
     archives: await Promise.all(volumes.map((folder) => access.pack(folder))),
     prepared: withCommand(prepared, undefined),
     createdAtMs: Date.now(),
   });
   const execute: Execute = (command, environment, servers) =>
-    withScratchServers(servers, () => (access.execute ?? executeHere)(command, environment, servers));
+    withScratchServers(servers, () => (migration?.execute ?? executeHere)(command, environment, servers));
   const create = async (each: ContainerPlan, path: string): Promise<PreparedData | undefined> => {
     const prepared = await runInitializer(each, access.sandboxFor, endpoint, execute);
-    await saveInitialData(path, pack(prepared));
+    const files = migration && each.preparation ? migration.generatedFiles() : [];
+    if (files !== undefined)
+      await saveInitialData(files.length > 0 ? path + withFilesSuffix : path, pack(prepared, files));
     return prepared;
   };
 
-  const path = entryPathOf(plan, access.installation);
-  const cached = await loadInitialData<Entry>(path);
+  const path = entryPathOf(plan, migration ? `isolated ${access.installation}` : access.installation);
+  const cached = (await loadInitialData<Entry>(path)) ?? (await loadInitialData<Entry>(path + withFilesSuffix));
   if (cached !== undefined && !hasExpired(cached, preparation)) {
     if (preparation?.migrate !== undefined) access.announce?.(reuseNotice(cached));
     await unpack(cached);

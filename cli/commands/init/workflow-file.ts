@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { posix, sep } from 'node:path';
 import { isMap, isScalar, isSeq, parseDocument, type YAMLMap } from 'yaml';
-import { depthInRepository } from './project/repository.ts';
+import { depthInRepository } from '../../../harness/support/repository.ts';
 import { write } from './project-folder.ts';
 
 /** The inputs of actions that are relative to the top of the repository, whatever the job's working directory is. */

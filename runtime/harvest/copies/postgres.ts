@@ -1,10 +1,9 @@
 /** Copies PostgreSQL's rows in their text form, which is exact for every type. */
 
-import { getOrInsert } from '../../../checkers/group-by.ts';
 import type { DatabaseCopy, TableCopy } from '../../../harness/harvest/harvest.ts';
 import { ownStatementTag } from '../../../harness/races/own-statements.ts';
 import { type PostgresClient, usingPostgres } from '../../../harness/sql/postgres-client.ts';
-import { type Admit, type Copier, isKeptByServer, rowsReadMax, type TextQuery } from './copier.ts';
+import { type Copier, isKeptByServer, rowsReadMax, type TextQuery } from './copier.ts';
 
 /** All names are quoted. */
 interface Table {
@@ -92,66 +91,7 @@ async function load(client: PostgresClient, { tables, sequences }: DatabaseCopy)
   await client.query(statements.join(';\n'));
 }
 
-const protocolVersion = 3;
-const migratedTemplate = 'ftest_migrated';
-
-/** Returns the parameters of a StartupMessage, or undefined for other bytes. */
-function startupParametersOf(bytes: Buffer): ReadonlyMap<string, string> | undefined {
-  if (bytes.length < 8 || bytes.readInt32BE() !== bytes.length || bytes.readInt16BE(4) !== protocolVersion)
-    return undefined;
-  return new Map(
-    [...bytes.toString('utf8', 8).matchAll(/([^\0]+)\0([^\0]*)\0/g)].map(([, name, value]) => [name!, value!]),
-  );
-}
-
-/**
- * Gives the migrated objects to the current user, because a suite may reset its database with DROP OWNED. REASSIGN OWNED
- * rejects the first superuser. An object that is a part of another one, such as a table's sequence, follows that one.
- */
-const takeOwnership = `DO $$ DECLARE command text; BEGIN
-  FOR command IN SELECT format('ALTER %s %s OWNER TO CURRENT_USER', type, identity)
-    FROM (SELECT tableoid AS catalog, oid AS id FROM pg_class WHERE relkind IN ('r', 'p', 'v', 'm', 'S', 'f')
-      UNION ALL SELECT tableoid, oid FROM pg_proc UNION ALL SELECT tableoid, oid FROM pg_type
-      UNION ALL SELECT tableoid, oid FROM pg_namespace WHERE nspname !~ '^(pg_|public$)') AS objects, pg_identify_object(catalog, id, 0)
-    WHERE id >= 16384 AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = catalog AND objid = id AND objsubid = 0
-      AND (deptype IN ('e', 'i') OR deptype = 'a' AND type = 'sequence'))
-  LOOP EXECUTE command; END LOOP;
-END $$`;
-
-const inDatabase = (url: string, database: string): string =>
-  Object.assign(new URL(url), { pathname: `/${encodeURIComponent(database)}` }).href;
-
-/** A suite often names its own user and database, which its developers have created once by hand. */
-async function admitter(url: string): Promise<Admit> {
-  await usingPostgres(inDatabase(url, 'template1'), (client) =>
-    client.query(`CREATE DATABASE ${migratedTemplate} TEMPLATE postgres`),
-  );
-  const admitted = new Map<string, Promise<void>>();
-  const create = (user: string, database: string): Promise<void> =>
-    usingPostgres(url, async (client) => {
-      const [role, name] = [user, database].map(client.escapeIdentifier);
-      // Either usually exists already.
-      await client.query(`CREATE ROLE ${role} LOGIN SUPERUSER`).catch(() => {});
-      await client.query(`ALTER ROLE ${role} CREATEDB`).catch(() => {});
-      await client
-        .query(`CREATE DATABASE ${name} TEMPLATE ${migratedTemplate}`)
-        .then(() =>
-          usingPostgres(inDatabase(url, database), (copy) => copy.query(`SET ROLE ${role}; ${takeOwnership}`)),
-        )
-        .catch(() => {});
-    });
-  return async (bytes) => {
-    const parameters = startupParametersOf(bytes);
-    const user = parameters?.get('user');
-    if (user === undefined) return undefined;
-    const database = parameters?.get('database') || user;
-    await getOrInsert(admitted, `${user}\0${database}`, () => create(user, database));
-    return inDatabase(url, database);
-  };
-}
-
 export const postgresCopier: Copier = {
   read: (url, query) => (query === undefined ? usingPostgres(url, readCommitted) : read(query)),
   load: (url, copy, signal) => usingPostgres(url, (client) => load(client, copy), signal),
-  admitter,
 };

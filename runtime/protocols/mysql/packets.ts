@@ -109,6 +109,12 @@ export class Fields {
     return this.bytes(this.count());
   }
 
+  /** Reads a string that ends with a zero byte, or with the payload. */
+  terminatedString(): Buffer {
+    const end = this.#bytes.indexOf(0, this.#at);
+    return end === -1 ? this.bytes() : this.bytes(end + 1 - this.#at).subarray(0, -1);
+  }
+
   /** Reads a value of a row in the text protocol. */
   stringOrNull(): Buffer | null {
     if (this.#bytes[this.#at] !== nullValue) return this.string();

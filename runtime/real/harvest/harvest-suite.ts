@@ -1,23 +1,25 @@
 /** Runs a test suite once, at native speed and against temporary databases, and returns its requests as cases. */
 
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import type { Server } from 'node:net';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import type { Harvest } from '../../../harness/harvest/harvest.ts';
+import { dirname, join, relative } from 'node:path';
 import { maskCredentials } from '../../../harness/secrets/secrets.ts';
 import { loadSqlParser } from '../../../harness/sql/sql-parser.ts';
-import { displayText } from '../../../history/display.ts';
+import { displayList, displayText } from '../../../history/display.ts';
 import { adapterFiles, recordingVariables } from '../../harvest/adapter-files.ts';
-import { copiers } from '../../harvest/copies/copiers.ts';
+import { servedFilesMax } from '../../harvest/generated-files.ts';
+import type { HarvestOutputs, NewHarvest } from '../../harvest/stored-harvest.ts';
 import { Reaper } from '../../os/reaper.ts';
 import { AdapterLogs } from './adapter-logs.ts';
-import { type EndedSuite, runIsolated } from './isolated-suite.ts';
+import { DatabaseListeners } from './database-listeners.ts';
+import { settingsOf } from './database-ports.ts';
+import { type EndedSuite, withIsolation } from './isolation/isolation.ts';
+import { migratedTemplate } from './logins/postgres-admitter.ts';
+import { withTlsVariables } from './logins/tls.ts';
 import { RequestCollector } from './request-collector.ts';
-import { SuiteConnection } from './suite-connection.ts';
 import { type DatabasesSetting, type TemporaryDatabase, withTemporaryDatabases } from './temporary-databases.ts';
 
-export interface HarvestSetting extends Omit<DatabasesSetting, 'folder' | 'reaper'> {
+export interface HarvestSetting extends Omit<DatabasesSetting, 'folder' | 'reaper' | 'isolation'> {
   readonly command: string;
   /** These replace the variables of ftest's own process. */
   readonly variables: Readonly<Record<string, string>>;
@@ -27,12 +29,13 @@ export interface HarvestSetting extends Omit<DatabasesSetting, 'folder' | 'reape
 }
 
 export interface HarvestedSuite extends EndedSuite {
-  readonly harvest: Harvest;
+  readonly harvest: NewHarvest;
   /** The adapters' reasons why the suite may be of no use. */
   readonly advice: readonly string[];
 }
 
 const progressEveryMs = 15_000;
+const namedPathsMax = 3;
 
 /** A test runner may fail to exit after its last test, because a pool is still open. */
 const idleMsMax = 180_000;
@@ -42,8 +45,10 @@ export async function harvestSuite(setting: HarvestSetting): Promise<HarvestedSu
   const folder = await mkdtemp(join(tmpdir(), 'ftest-'));
   const reaper = new Reaper(folder);
   try {
-    const inFolder = { ...setting, folder, reaper };
-    return await withTemporaryDatabases(inFolder, (databases) => runSuite(inFolder, databases));
+    return await withIsolation({ ...setting, folder, reaper }, (isolation) => {
+      const isolated = { ...setting, folder, reaper, isolation };
+      return withTemporaryDatabases(isolated, (databases) => runSuite(isolated, databases));
+    });
   } finally {
     await rm(folder, { recursive: true, force: true });
     reaper.dismiss();
@@ -57,6 +62,34 @@ async function writeAdapters(folder: string): Promise<void> {
   }
 }
 
+/** Offers the migrated database to the test runner, unless a schema or a script may have added rows that its tests do not expect. */
+function templateVariablesOf({ system }: HarvestSetting): Readonly<Record<string, string>> {
+  const isOnlyMigrated = Object.values(system.databases ?? {}).some(
+    (each) =>
+      each.kind === 'postgres' &&
+      each.schema === undefined &&
+      each.migrate?.some((word, at, words) => /(?:\.py|django(?:-admin)?)$/.test(word) && words[at + 1] === 'migrate'),
+  );
+  return isOnlyMigrated ? { FTEST_HARVEST_TEMPLATE: migratedTemplate } : {};
+}
+
+function outputsOf({ isolation, announce }: DatabasesSetting, databases: readonly TemporaryDatabase[]): HarvestOutputs {
+  const { files, omitted } = isolation.changedFiles(servedFilesMax);
+  if (omitted.length > 0) {
+    const named = omitted.slice(0, namedPathsMax).map((path) => displayText(relative('.', path)));
+    const paths = displayList(
+      omitted.length > named.length ? [...named, `${omitted.length - named.length} more`] : named,
+    );
+    announce(
+      `the server does not get the harvest's changes to ${paths}, because ftest keeps only ${servedFilesMax.count} regular files and ${servedFilesMax.mebibytes} MiB. If it needs them, generate them before you run ftest`,
+    );
+  }
+  return {
+    files,
+    migrated: new Map(databases.flatMap(({ name, migrated }) => (migrated ? [[`${name}1`, migrated]] : []))),
+  };
+}
+
 async function runSuite(
   setting: HarvestSetting & DatabasesSetting,
   databases: readonly TemporaryDatabase[],
@@ -64,7 +97,6 @@ async function runSuite(
   const [adapters, logs] = [join(setting.folder, 'adapters'), join(setting.folder, 'logs')];
   await writeAdapters(adapters);
   await mkdir(logs, { mode: 0o700 });
-  const admitters = await Promise.all(databases.map(({ protocol, url }) => copiers[protocol].admitter?.(url)));
   const failed = new AbortController();
   const givenUp = new AbortController();
   const collector = new RequestCollector(new AdapterLogs(logs), databases, setting.tests);
@@ -74,28 +106,18 @@ async function runSuite(
     );
     givenUp.abort();
   }, idleMsMax);
-  const open = new Set<{ close(): unknown }>();
-
-  function onListening(port: number, server: Server, networkOwner: number): void {
-    const index = databases.findIndex(({ usualPort }) => usualPort === port);
-    open.add(server);
-    server.on('connection', (socket) => {
-      const connection = new SuiteConnection(socket, {
-        database: databases[index]!,
-        admit: admitters[index],
-        networkOwner,
-        onStatement(each, statement) {
-          idle.refresh();
-          return collector.noteStatement(each, statement).catch((error) => failed.abort(error));
-        },
-      });
-      open.add(connection);
-      socket.on('close', () => open.delete(connection));
-    });
-  }
+  const listeners = new DatabaseListeners(setting.isolation.namespaces, (connection, statement) => {
+    idle.refresh();
+    return collector.noteStatement(connection, statement).catch((error) => failed.abort(error));
+  });
 
   // A server of Rails' preloader would have neither the adapter nor this network.
-  const given = { ...process.env, DISABLE_SPRING: '1', ...setting.variables };
+  const given = {
+    ...templateVariablesOf(setting),
+    ...withTlsVariables(setting.folder),
+    DISABLE_SPRING: '1',
+    ...setting.variables,
+  };
   let adviceShown = 0;
   const timer = setInterval(() => {
     try {
@@ -108,22 +130,21 @@ async function runSuite(
     adviceShown = collector.advice.size;
   }, progressEveryMs);
   try {
-    const ended = await runIsolated({
+    await listeners.open(databases, setting.folder, settingsOf(setting.command, given));
+    const ended = await setting.isolation.run({
       command: setting.command,
-      variables: { ...given, ...recordingVariables(adapters, logs, given) },
-      ports: databases.map(({ usualPort }) => usualPort),
-      reaper: setting.reaper,
+      variables: { ...listeners.defaults, ...given, ...recordingVariables(adapters, logs, given) },
       signal: AbortSignal.any([setting.signal, failed.signal]),
       givenUp: givenUp.signal,
       onOutput: () => idle.refresh(),
-      onListening,
+      replacementOf: (path) => listeners.replacementOf(path),
     });
     await collector.finish();
     const harvest = { endedAtMs: Date.now(), requests: collector.requestCount, ...collector.chooser.conclude() };
-    return { ...ended, harvest, advice: [...collector.advice] };
+    return { ...ended, harvest: { ...harvest, outputs: outputsOf(setting, databases) }, advice: [...collector.advice] };
   } finally {
     clearInterval(timer);
     clearTimeout(idle);
-    for (const each of open) each.close();
+    listeners.close();
   }
 }

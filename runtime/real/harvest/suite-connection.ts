@@ -1,37 +1,38 @@
 /** Relays one connection from a suite to a temporary database. It can stop each statement, and can send statements of its own. */
 
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { connect, type Socket } from 'node:net';
+import { readdirSync, readlinkSync } from 'node:fs';
+import type { Socket } from 'node:net';
 import { getOrInsert } from '../../../checkers/group-by.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
-import type { Admit, TextQuery } from '../../harvest/copies/copier.ts';
+import type { TextQuery } from '../../harvest/copies/copier.ts';
 import { Gate, type GatedRequest, Gates } from '../../holds/gates.ts';
+import { type Admit, connectTo, inDatabase } from './logins/login.ts';
+import { logins } from './logins/logins.ts';
 import type { TemporaryDatabase } from './temporary-databases.ts';
+
+/** Returns the inode of the client's socket, which may take milliseconds. */
+export type FindInode = () => string | undefined;
 
 export interface ConnectionSetting {
   readonly database: TemporaryDatabase;
   readonly admit: Admit | undefined;
-  /** A process in the suite's network. */
-  readonly networkOwner: number;
+  readonly clientInode: FindInode | Promise<FindInode>;
   /** The statement waits until the result resolves. */
   onStatement(connection: SuiteConnection, statement: GatedRequest): Promise<void>;
 }
-
-/** A client may first ask for encryption, in two ways. */
-const openingMessagesMax = 3;
 
 export class SuiteConnection {
   readonly database: TemporaryDatabase;
   /** The URL with which ftest reaches the database that the client has chosen. */
   url: string;
   readonly #setting: ConnectionSetting;
-  readonly #client: Socket;
+  #client: Socket;
   readonly #server: Socket;
   readonly #gate: Gate;
   readonly #owners = new Map<number, boolean>();
   /** The client's bytes that have passed the gate while the connection is lent. */
   readonly #withheld: Buffer[] = [];
-  #openingMessagesLeft = openingMessagesMax;
+  #clientInode: FindInode | undefined;
   /** The work for which the client's next bytes wait. */
   #queue: Promise<unknown> = Promise.resolve();
   /** Takes the server's bytes in place of the client, or undefined if the connection has closed. */
@@ -40,19 +41,17 @@ export class SuiteConnection {
   #waiting: { readonly statement: GatedRequest; passed?: () => void } | undefined;
 
   constructor(client: Socket, setting: ConnectionSetting) {
-    const { hostname, port } = new URL(setting.database.url);
     this.database = setting.database;
     this.url = setting.database.url;
     this.#setting = setting;
-    this.#client = client.setNoDelay();
-    this.#server = connect({ host: hostname, port: Number(port), noDelay: true });
+    this.#client = client.setNoDelay().on('error', () => {});
+    this.#server = connectTo(this.url);
     this.#gate = this.#createGate();
-    client.on('error', () => {}).on('data', (bytes: Buffer) => this.#inTurn(() => this.#fromClient(bytes)));
+    this.#inTurn(() => this.#logIn());
     client.on('close', () => this.#inTurn(async () => void this.#server.end()));
-    this.#server.on('error', () => {}).on('data', (bytes: Buffer) => this.#fromServer(bytes));
     this.#server.on('close', () => {
       this.#diversion?.(undefined);
-      client.end();
+      this.#client.end();
     });
   }
 
@@ -65,7 +64,7 @@ export class SuiteConnection {
   belongsTo(processId: number): boolean {
     return getOrInsert(this.#owners, processId, () => {
       const folder = `/proc/${processId}/fd`;
-      const name = `socket:[${this.#clientInode()}]`;
+      const name = `socket:[${this.#clientInode?.()}]`;
       const descriptors = orUndefined(() => readdirSync(folder)) ?? [];
       return descriptors.some((each) => orUndefined(() => readlinkSync(`${folder}/${each}`)) === name);
     });
@@ -86,6 +85,23 @@ export class SuiteConnection {
       this.#diversion = undefined;
       this.#server.write(Buffer.concat(this.#withheld.splice(0)));
     }
+  }
+
+  async #logIn(): Promise<void> {
+    const { admit, clientInode } = this.#setting;
+    this.#clientInode = await clientInode;
+    const { logIn } = logins[this.database.protocol];
+    const { client, database, unsent, handshake } = await logIn(this.#client, this.#server, this.url, admit);
+    this.#client = client;
+    if (database !== undefined) this.url = inDatabase(this.url, database);
+    if (handshake !== undefined) {
+      this.#gate.fromServer(handshake.greeting);
+      this.#gate.framer?.next(handshake.login);
+      this.#gate.fromServer(handshake.result);
+    }
+    this.#server.on('data', (bytes: Buffer) => this.#fromServer(bytes)).resume();
+    client.on('data', (bytes: Buffer) => this.#inTurn(() => this.#fromClient(bytes))).resume();
+    if (unsent !== undefined) await this.#fromClient(unsent);
   }
 
   #query(sql: string): Promise<readonly string[]> {
@@ -139,7 +155,6 @@ export class SuiteConnection {
   }
 
   async #fromClient(bytes: Buffer): Promise<void> {
-    if (this.#openingMessagesLeft-- > 0) this.url = (await this.#setting.admit?.(bytes)) ?? this.url;
     this.#gate.fromClient(bytes);
     if (this.#gate.isWaiting) await new Promise<void>((resolve) => (this.#waiting!.passed = resolve));
   }
@@ -151,17 +166,5 @@ export class SuiteConnection {
     }
     this.#gate.fromServer(bytes);
     this.#client.write(bytes);
-  }
-
-  /** Java connects to IPv4 addresses through sockets for IPv6. */
-  #clientInode(): string | undefined {
-    const [local, remote] = [this.#client.remotePort, this.database.usualPort].map(
-      (port) => `:${port?.toString(16).toUpperCase().padStart(4, '0')}`,
-    );
-    const tables = ['tcp', 'tcp6'].map(
-      (name) => orUndefined(() => readFileSync(`/proc/${this.#setting.networkOwner}/net/${name}`, 'utf8')) ?? '',
-    );
-    const sockets = tables.flatMap((table) => table.split('\n')).map((line) => line.trim().split(/\s+/));
-    return sockets.find(([, from, to]) => from?.endsWith(local!) && to?.endsWith(remote!))?.[9];
   }
 }

@@ -3,12 +3,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { Test } from '../../../harness/spec/resolved-test.ts';
-import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
+import { type ContainerSystem, type Endpoint, identityPorts } from '../../../harness/systems/container-system.ts';
 import type { DatabaseProtocol } from '../../../harness/systems/database-protocol.ts';
 import { type Database, databasePorts, protocolOfUrl, superuserUrlOf } from '../../../harness/systems/databases.ts';
+import { readTree } from '../../disk/file-tree.ts';
+import type { MigratedData } from '../../harvest/stored-harvest.ts';
+import { fingerprintOf } from '../../installed.ts';
 import type { Reaper } from '../../os/reaper.ts';
+import { entryPathOf } from '../../servers/initial-data.ts';
 import { LoopbackMachine } from '../loopback/machine.ts';
-import { isolatedMigrationOf } from './isolated-migration.ts';
+import { isolatedMigrationOf, type MigrationSetting } from './isolated-migration.ts';
 
 export interface TemporaryDatabase {
   readonly name: string;
@@ -17,28 +21,37 @@ export interface TemporaryDatabase {
   readonly url: string;
   /** The port at which the suite expects it. */
   readonly usualPort: number;
+  /** Present if it has a migration, which the simulator then need not repeat. */
+  readonly migrated?: MigratedData | undefined;
 }
 
-export interface DatabasesSetting {
+export interface DatabasesSetting extends MigrationSetting {
   readonly test: Test;
   readonly system: ContainerSystem;
-  readonly folder: string;
   readonly reaper: Reaper;
-  readonly signal: AbortSignal;
-  announce(message: string): void;
 }
 
 const host = '127.0.0.1';
 const start = { attemptsMax: 1200, pauseMs: 50, logLinesMax: 20 };
 
+/** Returns a text for each migration that changes whenever its result would. */
+export function migrationKeysOf({ targetOptions: options }: Test, system: ContainerSystem): readonly string[] {
+  const place = { address: host, ports: identityPorts(system), folder: '/tmp', members: [], options, urls: {} };
+  return Object.keys(system.databases ?? {}).flatMap((role) => {
+    const plan = system.plan({ ...place, id: `${role}1`, role });
+    return plan.preparation?.migrate === undefined ? [] : entryPathOf(plan, fingerprintOf(plan) ?? '');
+  });
+}
+
 export async function withTemporaryDatabases<Result>(
   setting: DatabasesSetting,
   work: (databases: readonly TemporaryDatabase[]) => Promise<Result>,
 ): Promise<Result> {
-  const { system, folder, reaper, signal } = setting;
+  const { system, folder, reaper } = setting;
   const entries = Object.entries(system.databases ?? {});
   const nodeIds = entries.map(([name]) => `${name}1`);
-  const migrationOf = (server: Endpoint) => isolatedMigrationOf(server, reaper, signal);
+  const migrationOf = ({ role, ports }: Endpoint) =>
+    isolatedMigrationOf(superuserUrlOf(system.databases![role!]!, host, ports), setting);
   // No traffic passes through the machine's proxies, so they cannot fail.
   const machine = new LoopbackMachine({ system, nodeIds, folder, reaper, migrationOf, fail() {} });
   try {
@@ -71,7 +84,8 @@ async function startDatabase(
   const { sandbox, initialize } = await machine.sandboxOf(id, plan);
   const log: string[] = [];
   await sandbox.create();
-  await initialize?.(endpoint, announce);
+  const prepared = await initialize?.(endpoint, announce);
+  const migrated = plan.preparation?.migrate && { prepared, volumes: plan.volumes!.map((volume) => readTree(volume)) };
   await sandbox.attach((line) => log.push(line) > start.logLinesMax && log.shift());
   await sandbox.start();
   const isReady = (): Promise<unknown> =>
@@ -82,5 +96,5 @@ async function startDatabase(
     await sleep(start.pauseMs, undefined, { signal });
   }
   const url = superuserUrlOf(database, host, place.ports);
-  return { name, protocol: protocolOfUrl(url)!, url, usualPort };
+  return { name, protocol: protocolOfUrl(url)!, url, usualPort, migrated };
 }

@@ -22,7 +22,7 @@ import { checkPrograms, fingerprintOf } from '../../installed.ts';
 import type { Reaper } from '../../os/reaper.ts';
 import { startHere } from '../../os/start-client.ts';
 import type { Pod, PodMaker, PodSpec } from '../../pods/pod.ts';
-import { type Execute, fillVolumes } from '../../servers/initial-data.ts';
+import { fillVolumes, type IsolatedMigration } from '../../servers/initial-data.ts';
 import { sandboxForPlan } from '../../servers/several-programs.ts';
 import type { SystemSandbox } from '../../servers/system-node.ts';
 import type { SystemMaker } from '../../servers/system-nodes.ts';
@@ -54,7 +54,7 @@ export interface LoopbackMachineOptions {
   readonly folder: string;
   readonly reaper: Reaper;
   /** Returns the way in which a server's migration runs, if that is not the default. */
-  migrationOf?(server: Endpoint): Execute;
+  migrationOf?(server: Endpoint): IsolatedMigration;
   announce?(notice: string): void;
   /** Called if the run cannot continue. */
   fail(error: Error): void;
@@ -170,7 +170,7 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
         if (plan.preparation === undefined) return;
         return fillVolumes(plan, endpoint, {
           announce,
-          execute: this.#options.migrationOf?.(endpoint),
+          migration: this.#options.migrationOf?.(endpoint),
           installation: `process ${fingerprintOf(plan)}`,
           sandboxFor,
           pack: async (folder) => serialize(readTree(folder)),

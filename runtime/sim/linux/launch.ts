@@ -36,7 +36,8 @@ export function nativeLaunchOf({ machine, kernel }: NativeDisk, plan: ContainerP
   if (!(kernel.root instanceof HostRoot)) throw mixedVersions(machine.id);
   checkPrograms(plan);
   const folders = name.includes('/') ? [''] : [...(environment.PATH?.split(delimiter) ?? []), 'node_modules/.bin'];
-  const isPlanned = (path: string): boolean => existsSync(path) || plan.files?.[path] !== undefined;
+  const isPlanned = (path: string): boolean =>
+    existsSync(path) || machine.generatedFiles.has(path) || plan.files?.[path] !== undefined;
   const file = folders.map((folder) => resolve(cwd, folder, name)).find(isPlanned) ?? findProgram(name);
   if (file === undefined || name === '') {
     throw SpecError.fileAccess(`cannot find ${name || 'a command'}, the program of ${machine.id}, on this machine`);

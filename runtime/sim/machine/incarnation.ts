@@ -31,6 +31,10 @@ export class Machine {
   onClockChange: (() => void) | undefined;
   /** Set if the machine replaces an outside service. */
   standIn: { readonly host: string; readonly protocol: 'http' | 'smtp' } | undefined;
+  /** Whether the machine is a database whose clients may use TLS, although its server has none. */
+  offersTls = false;
+  /** The paths of the files that a harvest has generated, and that the real disk therefore lacks. */
+  generatedFiles: ReadonlySet<string> = new Set();
   /** Set in a container. Returns the real path of the file of which one of its own is a copy. */
   projectFileOf: ((path: string) => string | undefined) | undefined;
   /** Set if the machine is a server's node. */

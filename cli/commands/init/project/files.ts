@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, posix, relative, resolve, sep } from 'node:path';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
-import { depthInRepository } from './repository.ts';
+import { depthInRepository } from '../../../../harness/support/repository.ts';
 
 const skippedFolders = /^(?:\.|(?:node_modules|vendor|__pycache__|dist|build|target|coverage|public|frontend)$)/;
 const testPath = /(?:^|\/)(?:e2e|spec|cypress|testdata|_*tests?_*)\/|[._-](?:test|spec)\.\w+$|(?:^|\/)test_\w+\.py$/;

@@ -6,6 +6,7 @@ import { SpecError } from '../../../../harness/spec/spec.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
 import { type NodeCommand, nodeCommandOf, scriptCommandOf } from '../../../../harness/systems/node-command.ts';
+import { refuseGeneratedModule } from '../../../harvest/generated-files.ts';
 import { filesToWrite } from '../../../servers/planned-files.ts';
 import { user } from '../../machine/facts.ts';
 import { settingsOf } from '../../nodejs/programs/node-options.ts';
@@ -14,7 +15,11 @@ import { commandOfScript, type Environment } from '../../nodejs/programs/scripts
 import { resolveFile } from '../../nodejs/programs/sources.ts';
 
 /** Finds the program on this machine. A plan for a container names paths in its image, which its build context has. */
-export function launchOf(id: string, plan: ContainerPlan): Omit<Launch, 'output' | 'exited'> {
+export function launchOf(
+  id: string,
+  plan: ContainerPlan,
+  generatedFiles: ReadonlySet<string> = new Set(),
+): Omit<Launch, 'output' | 'exited'> {
   const { image, workingFolder, entrypoint = [], command = [] } = plan;
   const words = [...entrypoint, ...command];
   const context = image !== undefined && 'dockerfile' in image ? (image.context ?? dirname(image.dockerfile)) : [];
@@ -22,7 +27,9 @@ export function launchOf(id: string, plan: ContainerPlan): Omit<Launch, 'output'
   const { command: parsed, env: commandEnv, folders } = programOf(id, words, candidateFolders, plan.environment ?? {});
   const inImage = workingFolder !== undefined && parsed.file.startsWith(`${workingFolder}/`);
   for (const cwd of folders) {
-    const file = tryToResolve(resolve(cwd, inImage ? parsed.file.slice(workingFolder.length + 1) : parsed.file));
+    const wanted = resolve(cwd, inImage ? parsed.file.slice(workingFolder.length + 1) : parsed.file);
+    const file = tryToResolve(wanted);
+    refuseGeneratedModule(generatedFiles, { id: wanted, from: wanted, realFile: file });
     if (file === undefined) continue;
     const defaults = { HOSTNAME: id, HOME: user.home, PATH: '/usr/bin:/bin' };
     const read = (path: string): string | undefined =>

@@ -10,6 +10,7 @@ import { hasDistinctPorts, sharesLocalhost } from '../../../../harness/systems/l
 import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
 import { needsDiskModel } from '../../../disk/node-disk.ts';
 import { withAdapters } from '../../../harvest/adapter-files.ts';
+import { readHarvestOutputs } from '../../../harvest/stored-harvest.ts';
 import { LineSplitter } from '../../../host/wire.ts';
 import type { StartClient } from '../../../os/start-client.ts';
 import { type Attachment, declaredAddressesOf } from '../../../pods/attachments.ts';
@@ -23,6 +24,7 @@ import { NativeDisk } from '../../linux/files/disk.ts';
 import { kernelsOf } from '../../linux/kernel.ts';
 import { needsSupervisor } from '../../linux/launch.ts';
 import { Failpoints } from '../../machine/failpoints.ts';
+import type { SimulatedDisk } from '../../machine/files/simulated-disk.ts';
 import { Machine } from '../../machine/incarnation.ts';
 import { type Links, linksOf } from '../../machine/network/links.ts';
 import { sharedLocalhostOf } from '../../machine/network/shared-localhost.ts';
@@ -40,7 +42,7 @@ import { ClientPrograms } from './client-programs.ts';
 import { listeningPortsOf } from './port-hints.ts';
 import { SimulatedSandbox } from './sandbox.ts';
 import { simulatedScope } from './scenario-scope.ts';
-import { restoreSnapshot } from './snapshots.ts';
+import { restoreSnapshot, unpackVolumes } from './snapshots.ts';
 
 const packetBytes = 1400;
 
@@ -156,9 +158,15 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
     // A container also runs scripts, which may need the file.
     if (trial !== undefined && pollsOwnStat && plan.container === undefined && disk instanceof NativeDisk)
       disk.kernel.hidesOwnStat = true;
+    const harvest = trial?.source.kind === 'harvest' ? trial.source : undefined;
+    const outputs = harvest && runAs(undefined, () => readHarvestOutputs(harvest.folder));
+    const generated = (database === undefined && plan.container === undefined && outputs?.files) || [];
+    machine.generatedFiles = new Set(generated.map(({ path }) => path));
+    machine.offersTls = harvest !== undefined && database !== undefined;
     const canTag = disk instanceof NativeDisk && trial?.loadsStackTags && database === undefined;
     if (canTag) this.#taggingDisks.push(disk);
     let latest = sandboxFor(canTag ? withAdapters(withStackTags(plan), { FTEST_STACK_TAGS: stackTagSwitch }) : plan);
+    for (const { path, bytes, mode } of generated) (disk as SimulatedDisk).writeDurably(path, bytes, mode);
     // The programs of a container cannot see that shared files have other inode numbers in each command.
     const mayShare = trial ?? (plan.container && specOptions(this.#test.spec).bootSeed !== undefined);
     const sharesVolumes = mayShare && hasUnusedFiles;
@@ -174,6 +182,11 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
       listeningPorts: async () => listeningPortsOf(machine),
       source: () => latest.first.file,
       async initialize() {
+        const migrated = outputs?.migrated.get(id);
+        if (migrated !== undefined && disk instanceof NativeDisk) {
+          unpackVolumes(disk, plan, migrated, imageFolder);
+          return migrated.prepared;
+        }
         return disk instanceof NativeDisk && (plan.initialize ?? plan.container?.firstStartPort) !== undefined
           ? restoreSnapshot(disk, plan, imageFolder)
           : undefined;

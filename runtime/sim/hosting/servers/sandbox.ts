@@ -74,7 +74,7 @@ export class SimulatedSandbox implements Sandbox {
         return program;
       };
     } else {
-      const launch = runAs(undefined, () => launchOf(machine.id, plan));
+      const launch = runAs(undefined, () => launchOf(machine.id, plan, machine.generatedFiles));
       this.file = launch.file;
       this.#startProgram = (streams) => new Program(machine, { ...launch, ...streams });
     }

@@ -176,10 +176,10 @@ function installationOf(plan: ContainerPlan): string {
   return JSON.stringify([installations.get(image), stamps, ...simulator]);
 }
 
-function unpackVolumes(
+export function unpackVolumes(
   disk: NativeDisk,
   plan: ContainerPlan,
-  { volumes, owners = [] }: Snapshot,
+  { volumes, owners = [] }: Pick<Snapshot, 'volumes' | 'owners'>,
   imageFolder?: string,
 ): void {
   for (const [i, volume] of (plan.volumes ?? []).entries()) {

@@ -10,6 +10,7 @@ import type { HalfOpenConnection } from '../../../../harness/results/half-open.t
 import { SpecError } from '../../../../harness/spec/spec.ts';
 import { implicitTlsPorts } from '../../../../harness/systems/stand-ins.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
+import { isSslRequest } from '../../../protocols/postgres.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import { isClientHello, TlsTerminator } from '../tls/terminator.ts';
 import type { World } from '../world.ts';
@@ -96,7 +97,7 @@ export class ConnectionEnd {
   #listener: Listener | undefined;
   /** Precedes the inbox of a server's end, if the test may set holds. */
   #gated: GatedInbox | undefined;
-  /** Sits between the program and the network, if the program speaks TLS to a stand-in. */
+  /** Sits between the program and the network, if the program speaks TLS to a stand-in or to a database. */
   #terminator: TlsTerminator | undefined;
   /** Precedes the inbox once data has arrived. */
   #flow: Flow | undefined;
@@ -112,6 +113,7 @@ export class ConnectionEnd {
   /** Whether this end sent the connection's latest data. */
   #sentLast = false;
   #writes = 0;
+  #mayStartTls = true;
   #unreadBytes = 0;
   #onWritable: ((error?: ConnectionError) => void) | undefined;
   #readsOfPeer = 0;
@@ -176,7 +178,7 @@ export class ConnectionEnd {
 
   /** Notes that the program speaks TLS. The traffic of a stand-in is decrypted before it enters the network. */
   markEncrypted(): void {
-    this.isEncrypted = this.#to.standIn === undefined;
+    this.isEncrypted = this.#to.standIn === undefined && !this.#to.offersTls;
   }
 
   /** Sends bytes, and returns false if the writer must wait for `onWritable`. */
@@ -186,7 +188,12 @@ export class ConnectionEnd {
       this.owner.complete(() => onWritable(error), 0);
       return false;
     }
-    const bytes = this.#to.standIn === undefined ? written : this.#decrypted(written, this.#to.standIn);
+    const { standIn, offersTls } = this.#to;
+    const bytes = standIn
+      ? this.#decrypted(written, standIn)
+      : offersTls
+        ? this.#decryptedForDatabase(written)
+        : written;
     if (bytes.length === 0) return true;
     if (!this.#sentLast) this.#applyConnectionFaults();
     const logRow = this.#traffic.sent(this, this.#to, bytes, this.#isCaller ? this.remote.port : undefined);
@@ -212,6 +219,24 @@ export class ConnectionEnd {
     const plain = this.#terminator.fromClient(bytes);
     const { problem } = this.#terminator;
     if (problem !== undefined) this.#world.fail(SpecError.unsupported(`${this.owner.machine.id} ${problem}`));
+    this.scheduleRead();
+    return plain;
+  }
+
+  /** A client of PostgreSQL asks first, and one of Redis starts with its handshake. */
+  #decryptedForDatabase(bytes: Buffer): Buffer {
+    const asks = this.#mayStartTls && isSslRequest(bytes);
+    if (asks || (this.#mayStartTls && isClientHello(bytes))) this.#terminator = new TlsTerminator(this.#to.id);
+    this.#mayStartTls = false;
+    if (this.#terminator === undefined) return bytes;
+    if (asks) this.#terminator.consent('S');
+    const plain = asks ? Buffer.alloc(0) : this.#terminator.fromClient(bytes);
+    if (this.#terminator.problem !== undefined)
+      this.#world.fail(
+        SpecError.unsupported(
+          `the TLS handshake of ${this.owner.machine.id} with ${this.#to.id} failed: allow TLS 1.3 without verifying the certificate, or turn TLS off`,
+        ),
+      );
     this.scheduleRead();
     return plain;
   }

@@ -1,9 +1,9 @@
 /**
  * The certificates of stand-ins. They are the same bytes everywhere, so that a stored run can be replayed. The key is therefore
- * not a secret, and only simulated programs may ever trust it.
+ * not a secret, and only programs without a real network may ever trust it.
  */
 
-import { createECDH, createHash } from 'node:crypto';
+import { createECDH, createHash, createPrivateKey } from 'node:crypto';
 
 export const sha256 = (data: Buffer | string): Buffer => createHash('sha256').update(data).digest();
 
@@ -22,7 +22,7 @@ const tags = {
   sequence: 48,
   set: 49,
 };
-const fieldTags = { keyId: 0x80, dnsName: 0x82, version: 0xa0, extensions: 0xa3 };
+const fieldTags = { keyId: 0x80, dnsName: 0x82, address: 0x87, version: 0xa0, extensions: 0xa3 };
 
 const oids = {
   ecdsaWithSha256: '2a8648ce3d040302',
@@ -70,6 +70,19 @@ function pointOf(scalar: Buffer): Buffer {
 
 const keyOf = (owner: string): Buffer => sha256(`the key of ${owner}`);
 
+export function privateKeyPemOf(owner: string): string {
+  const point = pointOf(keyOf(owner));
+  const text = (bytes: Buffer): string => bytes.toString('base64url');
+  const key = {
+    kty: 'EC',
+    crv: 'P-256',
+    d: text(keyOf(owner)),
+    x: text(point.subarray(1, 33)),
+    y: text(point.subarray(33)),
+  };
+  return String(createPrivateKey({ key, format: 'jwk' }).export({ type: 'pkcs8', format: 'pem' }));
+}
+
 /** Signs with ECDSA. Node's own signatures are random. */
 export function sign(owner: string, message: Buffer): Buffer {
   const [key, digest] = [keyOf(owner), sha256(message)];
@@ -81,12 +94,13 @@ export function sign(owner: string, message: Buffer): Buffer {
 const authority = 'ftest simulator';
 const commonNameLengthMax = 64;
 
-function extensionsOf(owner: string): readonly Buffer[] {
+function extensionsOf(owner: string, address: string | undefined): readonly Buffer[] {
   const yes = der(tags.boolean, Buffer.of(0xff));
   const extension = (name: keyof typeof oids, value: Buffer, isCritical = false): Buffer =>
     sequence(oid(name), ...(isCritical ? [yes] : []), der(tags.octets, value));
   const keyId = sha256(authority).subarray(0, 20);
   const signsCertificates = bits(Buffer.of(0b100), 2);
+  const addresses = address === undefined ? [] : [der(fieldTags.address, Buffer.from(address.split('.').map(Number)))];
   return owner === authority
     ? [
         extension('basicConstraints', sequence(yes), true),
@@ -94,13 +108,13 @@ function extensionsOf(owner: string): readonly Buffer[] {
         extension('subjectKeyId', der(tags.octets, keyId)),
       ]
     : [
-        extension('subjectAltName', sequence(der(fieldTags.dnsName, Buffer.from(owner)))),
+        extension('subjectAltName', sequence(der(fieldTags.dnsName, Buffer.from(owner)), ...addresses)),
         extension('authorityKeyId', sequence(der(fieldTags.keyId, keyId))),
       ];
 }
 
-/** Returns the certificate for a host (RFC 5280, section 4.1). It is valid from 2000 to 2099, to tolerate clock faults. */
-export function certificateOf(owner: string): Buffer {
+/** Returns the certificate for a host and its IPv4 address (RFC 5280, section 4.1). It is valid from 2000 to 2099, to tolerate clock faults. */
+export function certificateOf(owner: string, address?: string): Buffer {
   const nameOf = (text: string): Buffer =>
     sequence(
       der(tags.set, sequence(oid('commonName'), der(tags.text, Buffer.from(text.slice(0, commonNameLengthMax))))),
@@ -114,7 +128,7 @@ export function certificateOf(owner: string): Buffer {
     sequence(der(tags.time, Buffer.from('000101000000Z')), der(tags.longTime, Buffer.from('20991231235959Z'))),
     nameOf(owner),
     sequence(sequence(oid('ecPublicKey'), oid('p256')), bits(pointOf(keyOf(owner)))),
-    der(fieldTags.extensions, sequence(...extensionsOf(owner))),
+    der(fieldTags.extensions, sequence(...extensionsOf(owner, address))),
   );
   return sequence(signed, algorithm, bits(sign(authority, signed)));
 }

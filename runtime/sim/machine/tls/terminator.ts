@@ -1,5 +1,5 @@
 /**
- * The server's side of TLS 1.3 (RFC 8446) for stand-ins. It runs at the client's end of a connection, so that the simulated
+ * The server's side of TLS 1.3 (RFC 8446) for stand-ins and a harvest's databases. It runs at the client's end of a connection, so that the simulated
  * network, holds, and traces see plain requests. It protects nothing. Node's own TLS is asynchronous and uses random numbers
  * that no seed controls, so a native client would not repeat with it.
  */
@@ -60,6 +60,11 @@ export class TlsTerminator {
 
   takeOwnRecords(): Buffer {
     return Buffer.concat(this.#ownRecords.splice(0));
+  }
+
+  /** Sends a protocol's consent to TLS, which precedes the handshake. */
+  consent(reply: string): void {
+    this.#ownRecords.push(Buffer.from(reply));
   }
 
   /** Returns the data in the records that these bytes complete. */

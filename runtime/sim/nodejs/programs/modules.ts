@@ -5,6 +5,7 @@ import { dirname, extname, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { SpecError } from '../../../../harness/spec/spec.ts';
+import { refuseGeneratedModule } from '../../../harvest/generated-files.ts';
 import { refuse } from '../../machine/escapes.ts';
 import type { Incarnation } from '../../machine/incarnation.ts';
 import { runAs, type Untyped } from '../../machine/running.ts';
@@ -153,7 +154,15 @@ export class Modules {
   }
 
   #resolve(id: string, from: string, isImport: boolean): string {
-    return runAs(undefined, () => resolveFile(id, from, isImport, packageOf(from) ? undefined : this.#runner.tsconfig));
+    return this.#compiling(() => {
+      let realFile: string | undefined;
+      try {
+        realFile = resolveFile(id, from, isImport, packageOf(from) ? undefined : this.#runner.tsconfig);
+        return realFile;
+      } finally {
+        refuseGeneratedModule(this.#owner.machine.generatedFiles, { id, from, realFile });
+      }
+    });
   }
 
   /** If a module is a hook that compiles TypeScript, the simulator compiles as that hook would from now on. */

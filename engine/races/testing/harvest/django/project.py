@@ -19,6 +19,7 @@ settings.configure(
             "USER": database.username,
             "HOST": database.hostname,
             "PORT": database.port,
+            "OPTIONS": {"sslmode": "require"},
         }
     },
     FORCE_SCRIPT_NAME="/behind-a-proxy",

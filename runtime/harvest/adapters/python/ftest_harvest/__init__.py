@@ -18,6 +18,9 @@ PATCHES = {
         "unittest.mock": "for_mock.record",
         "werkzeug.test": "for_flask.note_sent_path",
     },
+    "FTEST_HARVEST_TEMPLATE": {
+        "django.db.backends.postgresql.creation": "django_template.use",
+    },
     "FTEST_HARVEST_TESTS": {
         "_pytest.main": "for_pytest.select",
         "unittest.suite": "for_unittest.select",

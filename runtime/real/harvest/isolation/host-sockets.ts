@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { orUndefined } from '../../../harness/support/or-undefined.ts';
+import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 
 /** The kernel lists only the sockets of one network, so those that containers share are looked for in the usual folders. */
 const usualFolders = ['/run', '/tmp', '/var/lib/mysql', '/cloudsql'];
