@@ -44,3 +44,12 @@ test.for([
   const { environment } = await initialized({ Gemfile: "gem 'rails'\ngem 'pg'", ...files });
   expect(environment.RAILS_ENV).toBe(expected);
 });
+
+test.for([
+  ['db', 'DB_ADDRESS=localhost\nDB_PORT=5432'],
+  ['db:5432', 'DB_ADDRESS=localhost:5432\nDB_PORT=5432'],
+  ['db:5432', 'DB_ADDRESS=localhost'],
+])('sets DB_ADDRESS to %s for %j', async ([expected, example]) => {
+  const { environment } = await initialized({ ...packageJson({}, 'pg'), 'app.js': '', '.env.example': example });
+  expect(environment.DB_ADDRESS).toBe(expected);
+});

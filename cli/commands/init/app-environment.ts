@@ -93,12 +93,17 @@ const inCapitals = (name: string): string =>
     .replace(/[_.:-]+/g, '_')
     .toUpperCase();
 
+/** Whether a variable such as DB_ADDRESS has only the host: its example has no port, and DB_PORT exists. */
+const hasSeparatePort = (name: string, example: string, { variables }: Project): boolean =>
+  !/:\d+$/.test(example) && [...variables.keys()].map(inCapitals).includes(name.replace(/ADDR(?:ESS)?$/, 'PORT'));
+
 function expressionOf(variable: string, project: Project): string | undefined {
   const example = project.variables.get(variable) ?? '';
   const name = inCapitals(variable);
   // An example that already allows every host has the syntax that the application expects.
   if (/^(?:DJANGO_)?ALLOWED_HOSTS$/.test(name)) return quoted(/['"]\*['"]/.test(example) ? example : '*');
   const address = addressExpressionOf(name, example, project);
+  if (address?.endsWith('.host') && hasSeparatePort(name, example, project)) return `${address}name`;
   if (address !== undefined || example.endsWith('://')) return address;
   // A client's secret without its id half enables an optional integration.
   if (name.endsWith('CLIENT_SECRET') && !example && !project.variables.get(variable.replace(/SECRET$/, 'ID')))

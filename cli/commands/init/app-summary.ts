@@ -64,7 +64,7 @@ export function tlsWarnings({ sqlServer, tlsRequirements }: Project): readonly s
   if (sqlServer === undefined || tlsRequirements.length === 0) return [];
   const locations = displayText(displayList(tlsRequirements));
   return [
-    `The project asks for TLS at ${locations}, but ftest's databases have none. Turn it off there for the tests.`,
+    `The project asks for TLS at ${locations}, but ftest's databases have it only with --harvest. Turn it off there for other tests.`,
   ];
 }
 

@@ -83,3 +83,15 @@ test("a client's secret gets a placeholder only if its id has a value", async ()
   });
   expect(Object.keys(environment).filter((name) => name.endsWith('SECRET'))).toEqual(['A_CLIENT_SECRET']);
 });
+
+test('the server may be in any Dockerfile, and its tests may send through a shared module', () => {
+  const { start, port, inProcessTests } = projectOf({
+    ...packageJson({ scripts: { test: 'node --test' } }, 'pg'),
+    'docker/proxy/Dockerfile': 'EXPOSE 80\nCMD nginx',
+    'docker/web/Dockerfile': 'EXPOSE 7100\nCMD node lib/boot.js',
+    'lib/boot.js': 'app.listen(port)',
+    'test/client.js': "fetch('http://localhost:' + port)",
+    'test/a.test.js': "require('../lib/boot'); require('./client')",
+  });
+  expect([start.command, port, inProcessTests]).toEqual([['node', 'lib/boot.js'], 7100, 'npm test']);
+});

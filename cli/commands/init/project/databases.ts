@@ -8,21 +8,22 @@ import { anyServerName, sqlServers } from './sql-servers.ts';
 const settingsPath =
   /^\.env\.(?:example|sample|template|dist)$|^config\/database\.yml$|\bsettings(?:\/\w+)?\.py$|\/application[\w-]*\.(?:properties|ya?ml)$/;
 
-/** Direct dependencies decide. Weaker evidence counts only if they name no database, or only Redis. */
+/** Direct dependencies decide. Weaker evidence counts only if they name no database, or only Redis, or SQLite, which may be for tests. */
 export function databasesOf(
   files: ProjectFiles,
   language: Language,
   declarations: Declarations,
 ): readonly DatabaseName[] {
   const direct = clientsAmong([...language.dependencies, ...prismaProvidersOf(files, language)], language);
-  if (direct.some((name) => name !== 'Redis')) return direct;
-  if (declarations.hasPostgresAddOn) return ['PostgreSQL', ...direct];
+  if (direct.some((name) => name !== 'Redis' && name !== 'SQLite')) return direct;
+  if (declarations.hasPostgresAddOn && !direct.includes('SQLite')) return ['PostgreSQL', ...direct];
   const indirect = clientsAmong(language.indirectDependencies?.() ?? [], language);
   const servers = [sqlServers.postgres, sqlServers.mysql];
-  const server =
-    servers.find(({ names }) => isInSettings(files, names)) ?? servers.find(({ client }) => indirect.includes(client));
+  const named = servers.filter(({ names }) => isInSettings(files, names));
+  const installed = servers.filter(({ client }) => indirect.includes(client));
+  const server = direct.includes('SQLite') ? named.find((each) => installed.includes(each)) : (named[0] ?? installed[0]);
   if (server === undefined) return direct.length > 0 ? direct : indirect.filter((name) => name === 'Redis');
-  const usesRedis = direct.length > 0 || (indirect.includes('Redis') && isInSettings(files, 'rediss?'));
+  const usesRedis = direct.includes('Redis') || (indirect.includes('Redis') && isInSettings(files, 'rediss?'));
   return usesRedis ? [server.client, 'Redis'] : [server.client];
 }
 

@@ -1,7 +1,10 @@
 /** Reads the processes that a project declares in its Procfile, Compose file, and Dockerfile, and its add-ons. */
 import { parse } from 'yaml';
+import type { Language } from './language.ts';
+import { isTask } from './tasks.ts';
+import { posix } from 'node:path';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
-import type { ProjectFiles } from './files.ts';
+import { manifestName, type ProjectFiles } from './files.ts';
 import { type Command, commandsIn, programOf, shellLineOf, withDefaultValues } from './shell-commands.ts';
 
 export interface DeclaredProcess {
@@ -37,9 +40,9 @@ export const workerName = /worker|celery|sidekiq|queue|consumer|jobs|scheduler|b
 /** Administration tools, which depend on a database like an application does. */
 const toolName = /admin(?:er)?\b|flower|exporter|commander|bouncer/;
 
-export function readDeclarations(files: ProjectFiles): Declarations {
+export function readDeclarations(files: ProjectFiles, language: Language): Declarations {
   const composeFile = files.firstOf('compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml');
-  const dockerfile = files.firstOf('Dockerfile', 'docker/Dockerfile');
+  const dockerfile = dockerfileOf(files, language);
   const services = applicationServicesIn(files.text(composeFile));
   const procfileLines = [...files.text('Procfile').matchAll(/^([\w-]+): *(.+)/gm)];
   const scripts = [
@@ -63,6 +66,21 @@ export function readDeclarations(files: ProjectFiles): Declarations {
     port: files.capture(dockerfile, /^EXPOSE +(\d+)/m),
     hasPostgresAddOn: files.text('app.json').includes('"heroku-postgresql'),
   };
+}
+
+/** A Dockerfile in another place may be that of a proxy or a worker, so it counts only if it starts a server of the project. */
+function dockerfileOf(files: ProjectFiles, language: Language): string | undefined {
+  const startsServer = (path: string): boolean =>
+    purposeOf(path) === 'web' &&
+    commandsIn(scriptOfImage(files.text(path)))
+      .flatMap((command) => withScriptExpanded(command, files))
+      .some((command) => !isTask(command) && language.localize(command) !== undefined);
+  const isOfSubproject = (path: string): boolean =>
+    path.includes('/') && files.namesIn(posix.dirname(path)).some((name) => manifestName.test(name));
+  const others = files.matching(/(?:^|[/.])Dockerfile(?:\.[\w-]+)?$/).filter((path) => !isOfSubproject(path) && startsServer(path));
+  return (
+    files.firstOf('Dockerfile', 'docker/Dockerfile') ?? others.find((path) => /^EXPOSE /m.test(files.text(path))) ?? others[0]
+  );
 }
 
 function purposeOf(name: string): DeclaredProcess['purpose'] {

@@ -7,6 +7,9 @@ import { depthInRepository } from '../../../../harness/support/repository.ts';
 const skippedFolders = /^(?:\.|(?:node_modules|vendor|__pycache__|dist|build|target|coverage|public|frontend)$)/;
 const testPath = /(?:^|\/)(?:e2e|spec|cypress|testdata|_*tests?_*)\/|[._-](?:test|spec)\.\w+$|(?:^|\/)test_\w+\.py$/;
 
+export const manifestName =
+  /^(?:package\.json|pyproject\.toml|requirements\.txt|go\.mod|Gemfile|pom\.xml|build\.gradle(?:\.kts)?|composer\.json)$/;
+
 /** Java's packages are nested deeply. */
 const depthMax = 10;
 /** Larger files are generated, or contain data. */
@@ -15,6 +18,9 @@ const fileBytesMax = 500_000;
 const lockFile = { path: /[.-]lock(?:\.\w+)?$/, bytesMax: 20_000_000 };
 /** Outside a repository, nothing marks the top of a workspace. */
 const levelsAboveMax = 3;
+
+/** Whether a file is a test, or supports tests. */
+export const isTestPath = (path: string): boolean => testPath.test(path);
 
 const depthOf = (path: string): number => path.split('/').length;
 

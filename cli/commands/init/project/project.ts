@@ -6,7 +6,7 @@ import { posix } from 'node:path';
 import { locationsOf, type SampleConfig, uncopiedSamplesOf } from './config-files.ts';
 import { databasesOf } from './databases.ts';
 import { type Declarations, type DeclaredProcess, readDeclarations } from './declarations.ts';
-import { ProjectFiles } from './files.ts';
+import { manifestName, ProjectFiles } from './files.ts';
 import { type DatabaseName, type Framework, frameworks, sqlMigrationsOf } from './frameworks.ts';
 import { httpTestsOf } from './http-tests.ts';
 import { inProcessTestsOf } from './in-process-tests/index.ts';
@@ -35,8 +35,7 @@ export type ProjectMigration = { readonly schema: string } | { readonly commands
 
 const readers = [readNodejs, readPython, readGo, readRuby, readJava, readPhp];
 
-const nestedManifest =
-  /^(?:[^/]+\/){1,2}(?:package\.json|pyproject\.toml|requirements\.txt|go\.mod|Gemfile|pom\.xml|build\.gradle(?:\.kts)?|composer\.json)$/;
+const nestedManifest = new RegExp(`^(?:[^/]+/){1,2}${manifestName.source.slice(1)}`);
 const subfoldersMax = 50;
 
 const addressOption = /^(?:-[bpoH]|--(?:bind(?:ing)?|host(?:name)?|port))$/;
@@ -71,6 +70,17 @@ export function blankProject(folder: string): Project {
   return new Project(files, new Nodejs(files));
 }
 
+/** A package such as a CMS may bring the web framework too. That counts if the project has no other, and its source imports it. */
+function frameworksOf(files: ProjectFiles, language: Language): readonly Framework[] {
+  const among = (names: readonly string[]): readonly Framework[] =>
+    frameworks[language.name].filter(({ dependency }) => names.some((name) => dependency.test(name)));
+  const hasServer = (names: readonly string[]): boolean => among(names).some(({ start }) => start !== undefined);
+  const isImported = (name: string): boolean =>
+    files.find(language.sourcePath, new RegExp(String.raw`^[ \t]*(?:import|from|require) ['"]?${name}\b`, 'm')) !== undefined;
+  const indirect = hasServer(language.dependencies) ? [] : (language.indirectDependencies?.() ?? []);
+  return among([...language.dependencies, ...indirect.filter((name) => /^\w+$/.test(name) && hasServer([name]) && isImported(name))]);
+}
+
 export class Project {
   readonly language: Language;
   /** The databases that the project uses, including those that ftest cannot run. */
@@ -84,10 +94,8 @@ export class Project {
   constructor(files: ProjectFiles, language: Language) {
     this.language = language;
     this.#files = files;
-    this.#declarations = readDeclarations(files);
-    this.#frameworks = frameworks[language.name].filter(({ dependency }) =>
-      language.dependencies.some((name) => dependency.test(name)),
-    );
+    this.#declarations = readDeclarations(files, language);
+    this.#frameworks = frameworksOf(files, language);
     this.databases = databasesOf(files, language, this.#declarations);
     this.start = this.#findStart();
   }

@@ -1,6 +1,6 @@
 /** Finds the tests that use supertest, Fastify's `inject`, or a server in their own process, and the script that runs them. */
 import { posix } from 'node:path';
-import type { ProjectFiles } from '../files.ts';
+import { capturesOf, isTestPath, type ProjectFiles } from '../files.ts';
 import type { Language } from '../language.ts';
 import { makeRecipesOf } from '../makefile.ts';
 import { type Command, shellLineOf } from '../shell-commands.ts';
@@ -31,10 +31,28 @@ export function nodejsTestsOf(files: ProjectFiles, language: Language): string |
   const paths = files
     .tests(language.sourcePath)
     .filter((path) => !/@playwright\/test|\bcy\.|['"]bun:test/.test(files.text(path)))
-    .filter((path) => signs.some((patterns) => patterns.every((pattern) => pattern.test(files.text(path)))));
+    .filter((path) => signs.some((patterns) => patterns.every((pattern) => pattern.test(files.text(path)))) || callsImportedServer(path, files));
   if (paths.length === 0) return undefined;
   const command = scriptFor(paths, files)?.command ?? runnerFor(paths, files, language);
   return command && shellLineOf(command);
+}
+
+/** Returns the files of the project that a file imports. */
+function importsOf(path: string, files: ProjectFiles): readonly string[] {
+  const endings = ['', '.js', '.ts', '.mjs', '.cjs', '/index.js', '/index.ts'];
+  return capturesOf(files.text(path), /(?:from |require\(|import\(? ?)['"](\.[^'"]*)['"]/g).flatMap((id) => {
+    const stem = posix.join(posix.dirname(path), id);
+    return files.firstOf(...endings.map((ending) => stem + ending), stem.replace(/js$/, 'ts')) ?? [];
+  });
+}
+
+/** Whether a test imports a module that listens, and names localhost itself or in a module that it shares with other tests. */
+function callsImportedServer(path: string, files: ProjectFiles): boolean {
+  const imported = importsOf(path, files);
+  const listens = (each: string): boolean => /\.listen\(/.test(files.text(each)) && !/['"]msw\b/.test(files.text(each));
+  const sends = (each: string): boolean => isTestPath(each) && /\/\/(?:localhost|127\.0\.0\.1)/.test(files.text(each));
+  const reached = [path, ...imported, ...imported.filter(isTestPath).flatMap((each) => importsOf(each, files))];
+  return reached.some(listens) && reached.some(sends);
 }
 
 function scriptFor(paths: readonly string[], files: ProjectFiles): Script | undefined {

@@ -3,7 +3,16 @@ import { capturesOf, type ProjectFiles } from '../files.ts';
 
 interface Package {
   readonly dependencies?: object;
+  readonly optionalDependencies?: object;
+  readonly peerDependencies?: object;
+  readonly peerDependenciesMeta?: Readonly<Record<string, { readonly optional?: boolean } | null>>;
 }
+
+/** Lists the packages that npm installs for a package. An ORM names every client that it supports as an optional peer. */
+export const installedFor = (each: Package): readonly string[] => [
+  ...Object.keys({ ...each.dependencies, ...each.optionalDependencies }),
+  ...Object.keys(each.peerDependencies ?? {}).filter((name) => !each.peerDependenciesMeta?.[name]?.optional),
+];
 
 /** A framework reaches its database client within a few steps. */
 const depthMax = 3;
@@ -15,7 +24,7 @@ export function indirectPackagesOf(files: ProjectFiles, direct: readonly string[
   function dependenciesOf(name: string): readonly string[] {
     const manifest = files.firstOf(...folders.map((folder) => `${folder}/node_modules/${name}/package.json`));
     if (manifest === undefined) return locked.get(name) ?? [];
-    return Object.keys(files.json<Package>(manifest).dependencies ?? {});
+    return installedFor(files.json<Package>(manifest));
   }
 
   const reached = new Set(direct);
@@ -33,7 +42,7 @@ type Entry = readonly [name: string, dependencies: readonly string[]];
 function lockedIn(files: ProjectFiles, folder: string): readonly Entry[] {
   const { packages } = files.json<{ packages: Record<string, Package | null> }>(`${folder}/package-lock.json`);
   const ofNpm = Object.entries(packages ?? {}).map(
-    ([path, each]): Entry => [path.replace(/.*node_modules\//, ''), Object.keys(each?.dependencies ?? {})],
+    ([path, each]): Entry => [path.replace(/.*node_modules\//, ''), installedFor(each ?? {})],
   );
   return [...ofNpm, ...['yarn.lock', 'pnpm-lock.yaml'].flatMap((name) => blocksIn(files.text(`${folder}/${name}`)))];
 }

@@ -4,7 +4,7 @@ import type { ProjectFiles } from '../files.ts';
 import { type Language, type LanguageReader, pinnedVersionOf, type Step, type Toolchain } from '../language.ts';
 import { makeRecipesOf } from '../makefile.ts';
 import { type Command, commandsIn, programOf } from '../shell-commands.ts';
-import { indirectPackagesOf } from './nodejs-dependencies.ts';
+import { indirectPackagesOf, installedFor } from './nodejs-dependencies.ts';
 
 interface Manifest {
   readonly main: string;
@@ -61,7 +61,7 @@ export class Nodejs implements Language {
   }
 
   indirectDependencies(): readonly string[] {
-    return indirectPackagesOf(this.#files, Object.keys(this.#manifest.dependencies ?? {}));
+    return indirectPackagesOf(this.#files, installedFor(this.#manifest));
   }
 
   get toolchain(): Toolchain {
