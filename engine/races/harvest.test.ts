@@ -121,7 +121,9 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     process.chdir(project);
     onTestFinished(() => process.chdir(before));
     const script = `psql "$DATABASE_URL?sslmode=require" -f ${fixture('schema.sql')} && echo 'import(process.argv[2])' > source`;
-    const target = targetOf(['node', 'dist/main.mjs', nodeServer[1]], { db: { kind: 'postgres', migrate: ['sh', '-c', script] } });
+    const target = targetOf(['node', 'dist/main.mjs', nodeServer[1]], {
+      db: { kind: 'postgres', migrate: ['sh', '-c', script] },
+    });
     const messages = [];
     const onProgress = ({ message }) => messages.push(message);
     await expect(search(target, 'true', { onProgress })).rejects.toThrow('sent no request');

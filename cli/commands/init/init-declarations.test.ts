@@ -107,8 +107,19 @@ describe('an indirect database client', () => {
     ['node_modules', { ...node('core'), 'node_modules/core/package.json': '{"dependencies": {"pg": "8"}}' }],
     ['a peer', { ...node('core'), 'node_modules/core/package.json': '{"peerDependencies": {"pg": "8"}}' }],
     ['optional dependencies', { 'app.js': '', ...packageJson({ optionalDependencies: { pg: '8' } }) }],
-    ['a project that also has SQLite', { 'app.js': '', ...packageJson({}, 'core', 'sqlite3'), 'package-lock.json': npmLock('core'), '.env.example': 'DB_URL=postgres://db/a' }],
-    ['a package that brings the framework too', { 'requirements.txt': 'cms', 'manage.py': 'import django', 'uv.lock': 'name = "django"\nname = "psycopg"' }],
+    [
+      'a project that also has SQLite',
+      {
+        'app.js': '',
+        ...packageJson({}, 'core', 'sqlite3'),
+        'package-lock.json': npmLock('core'),
+        '.env.example': 'DB_URL=postgres://db/a',
+      },
+    ],
+    [
+      'a package that brings the framework too',
+      { 'requirements.txt': 'cms', 'manage.py': 'import django', 'uv.lock': 'name = "django"\nname = "psycopg"' },
+    ],
     ['uv.lock', { ...python, 'uv.lock': '[[package]]\nname = "psycopg"' }],
     ['.venv', { ...python, '.venv/lib/python3.12/site-packages/psycopg2_binary-2.9.dist-info/RECORD': '' }],
     ['Gemfile.lock', { Gemfile: 'gemspec', 'config.ru': '', 'Gemfile.lock': 'GEM\n  specs:\n    pg (1.5.0)' }],

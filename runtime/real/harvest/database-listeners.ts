@@ -77,9 +77,10 @@ export class DatabaseListeners {
   async #unixPeerOf(socket: Socket): Promise<FindInode> {
     const { ino } = fstatSync((socket as Socket & { readonly _handle: { readonly fd: number } })._handle.fd);
     const table = await this.#namespaces.script('ss -xn');
-    return () => rowsOf(table)
-      .find((row) => row.at(-3) === String(ino))
-      ?.at(-1);
+    return () =>
+      rowsOf(table)
+        .find((row) => row.at(-3) === String(ino))
+        ?.at(-1);
   }
 }
 

@@ -21,7 +21,9 @@ export function databasesOf(
   const servers = [sqlServers.postgres, sqlServers.mysql];
   const named = servers.filter(({ names }) => isInSettings(files, names));
   const installed = servers.filter(({ client }) => indirect.includes(client));
-  const server = direct.includes('SQLite') ? named.find((each) => installed.includes(each)) : (named[0] ?? installed[0]);
+  const server = direct.includes('SQLite')
+    ? named.find((each) => installed.includes(each))
+    : (named[0] ?? installed[0]);
   if (server === undefined) return direct.length > 0 ? direct : indirect.filter((name) => name === 'Redis');
   const usesRedis = direct.includes('Redis') || (indirect.includes('Redis') && isInSettings(files, 'rediss?'));
   return usesRedis ? [server.client, 'Redis'] : [server.client];

@@ -1,11 +1,12 @@
 /** Reads the processes that a project declares in its Procfile, Compose file, and Dockerfile, and its add-ons. */
-import { parse } from 'yaml';
-import type { Language } from './language.ts';
-import { isTask } from './tasks.ts';
+
 import { posix } from 'node:path';
+import { parse } from 'yaml';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { manifestName, type ProjectFiles } from './files.ts';
+import type { Language } from './language.ts';
 import { type Command, commandsIn, programOf, shellLineOf, withDefaultValues } from './shell-commands.ts';
+import { isTask } from './tasks.ts';
 
 export interface DeclaredProcess {
   readonly name: string;
@@ -77,9 +78,13 @@ function dockerfileOf(files: ProjectFiles, language: Language): string | undefin
       .some((command) => !isTask(command) && language.localize(command) !== undefined);
   const isOfSubproject = (path: string): boolean =>
     path.includes('/') && files.namesIn(posix.dirname(path)).some((name) => manifestName.test(name));
-  const others = files.matching(/(?:^|[/.])Dockerfile(?:\.[\w-]+)?$/).filter((path) => !isOfSubproject(path) && startsServer(path));
+  const others = files
+    .matching(/(?:^|[/.])Dockerfile(?:\.[\w-]+)?$/)
+    .filter((path) => !isOfSubproject(path) && startsServer(path));
   return (
-    files.firstOf('Dockerfile', 'docker/Dockerfile') ?? others.find((path) => /^EXPOSE /m.test(files.text(path))) ?? others[0]
+    files.firstOf('Dockerfile', 'docker/Dockerfile') ??
+    others.find((path) => /^EXPOSE /m.test(files.text(path))) ??
+    others[0]
   );
 }
 

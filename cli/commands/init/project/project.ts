@@ -76,9 +76,13 @@ function frameworksOf(files: ProjectFiles, language: Language): readonly Framewo
     frameworks[language.name].filter(({ dependency }) => names.some((name) => dependency.test(name)));
   const hasServer = (names: readonly string[]): boolean => among(names).some(({ start }) => start !== undefined);
   const isImported = (name: string): boolean =>
-    files.find(language.sourcePath, new RegExp(String.raw`^[ \t]*(?:import|from|require) ['"]?${name}\b`, 'm')) !== undefined;
+    files.find(language.sourcePath, new RegExp(String.raw`^[ \t]*(?:import|from|require) ['"]?${name}\b`, 'm')) !==
+    undefined;
   const indirect = hasServer(language.dependencies) ? [] : (language.indirectDependencies?.() ?? []);
-  return among([...language.dependencies, ...indirect.filter((name) => /^\w+$/.test(name) && hasServer([name]) && isImported(name))]);
+  return among([
+    ...language.dependencies,
+    ...indirect.filter((name) => /^\w+$/.test(name) && hasServer([name]) && isImported(name)),
+  ]);
 }
 
 export class Project {

@@ -38,18 +38,27 @@ const edits = 'echo new > ../top; rm -r dist; mkdir dist logs; echo built > dist
 /** Runs a command in a subfolder of a repository, and asserts that the repository is unchanged. */
 async function runInProject(command, { isFolderInside = false, isInterrupted = false } = {}) {
   const project = folderWith({ '.git/HEAD': '', top: 'old\n', 'app/dist/a': '', 'app/same': 'same' });
-  const [before, cwd, messages, stop, reaper] = [readTree(project), process.cwd(), [], new AbortController(), new Reaper()];
+  const [before, cwd, messages, stop, reaper] = [
+    readTree(project),
+    process.cwd(),
+    [],
+    new AbortController(),
+    new Reaper(),
+  ];
   const folder = mkdtempSync(join(isFolderInside ? project : tmpdir(), 'ftest-'));
   const { signal } = stop;
   process.chdir(join(project, 'app'));
   try {
-    return await withIsolation({ folder, reaper, signal, announce: (text) => messages.push(text) }, async (isolation) => {
-      const onOutput = () => isInterrupted && stop.abort(new Error('interrupted'));
-      const { output } = await isolation.run({ command, variables: process.env, signal, givenUp: signal, onOutput });
-      const { files } = isolation.changedFiles({ count: 10, mebibytes: 1 });
-      const texts = Object.fromEntries(files.map(({ path, bytes }) => [relative(project, path), String(bytes)]));
-      return { output, messages, texts };
-    });
+    return await withIsolation(
+      { folder, reaper, signal, announce: (text) => messages.push(text) },
+      async (isolation) => {
+        const onOutput = () => isInterrupted && stop.abort(new Error('interrupted'));
+        const { output } = await isolation.run({ command, variables: process.env, signal, givenUp: signal, onOutput });
+        const { files } = isolation.changedFiles({ count: 10, mebibytes: 1 });
+        const texts = Object.fromEntries(files.map(({ path, bytes }) => [relative(project, path), String(bytes)]));
+        return { output, messages, texts };
+      },
+    );
   } finally {
     process.chdir(cwd);
     reaper.dismiss();
@@ -80,7 +89,15 @@ describe.skipIf(!hasSupervisor)('an isolated command', () => {
 });
 
 test('a large cache does not displace the generated files beside it', () => {
-  const names = ['tmp/cache/1', 'tmp/cache/2', 'tmp/cache/3', 'tmp/secret', 'report/1', 'report/2', '__pycache__/a.pyc'];
+  const names = [
+    'tmp/cache/1',
+    'tmp/cache/2',
+    'tmp/cache/3',
+    'tmp/secret',
+    'report/1',
+    'report/2',
+    '__pycache__/a.pyc',
+  ];
   const folder = folderWith(Object.fromEntries(names.map((name) => [name, ''])));
   expect(changedFilesIn([{ folder, realFolder: '/absent' }], { count: 2, mebibytes: 1 })).toMatchObject({
     files: [{ path: '/absent/tmp/secret' }],

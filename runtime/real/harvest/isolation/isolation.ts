@@ -5,7 +5,6 @@
  */
 
 import { execFile } from 'node:child_process';
-import { addressOfHost } from './host-addresses.ts';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
@@ -14,6 +13,7 @@ import { truncate } from '../../../../history/display.ts';
 import type { Reaper } from '../../../os/reaper.ts';
 import { questionIn, recordTypes, responseTo } from '../../../sim/machine/network/dns-messages.ts';
 import { type ChangedFiles, changedFilesIn, type FileLimits } from './changed-files.ts';
+import { addressOfHost } from './host-addresses.ts';
 import { hostSockets } from './host-sockets.ts';
 import { Namespaces, type Variables } from './namespaces.ts';
 import { type OverlaySetting, ProjectOverlay } from './project-overlay.ts';

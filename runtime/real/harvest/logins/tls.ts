@@ -1,7 +1,6 @@
 /** Ends the TLS of isolated commands, with a certificate for whichever name they ask for. It protects nothing. */
 
 import { X509Certificate } from 'node:crypto';
-import { hostAt } from '../isolation/host-addresses.ts';
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
@@ -11,13 +10,17 @@ import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { tlsOnlyIfRequired } from '../../../harvest/adapter-files.ts';
 import { startsTls } from '../../../holds/framers.ts';
 import { authorityPem, certificateOf, privateKeyPemOf } from '../../../sim/machine/tls/authority.ts';
+import { hostAt } from '../isolation/host-addresses.ts';
 import { peek } from './login.ts';
 
 const contexts = new Map<string, SecureContext>();
 
 const contextFor = (host: string, address?: string): SecureContext =>
   getOrInsert(contexts, `${host} ${address}`, () =>
-    createSecureContext({ cert: new X509Certificate(certificateOf(host, address)).toString(), key: privateKeyPemOf(host) }),
+    createSecureContext({
+      cert: new X509Certificate(certificateOf(host, address)).toString(),
+      key: privateKeyPemOf(host),
+    }),
   );
 
 /** Returns the decrypted stream if the client's next bytes start TLS, and otherwise the socket itself. */

@@ -31,7 +31,11 @@ export function nodejsTestsOf(files: ProjectFiles, language: Language): string |
   const paths = files
     .tests(language.sourcePath)
     .filter((path) => !/@playwright\/test|\bcy\.|['"]bun:test/.test(files.text(path)))
-    .filter((path) => signs.some((patterns) => patterns.every((pattern) => pattern.test(files.text(path)))) || callsImportedServer(path, files));
+    .filter(
+      (path) =>
+        signs.some((patterns) => patterns.every((pattern) => pattern.test(files.text(path)))) ||
+        callsImportedServer(path, files),
+    );
   if (paths.length === 0) return undefined;
   const command = scriptFor(paths, files)?.command ?? runnerFor(paths, files, language);
   return command && shellLineOf(command);
