@@ -19,8 +19,57 @@ const scriptPath = '/etc/ftest-stack-tags.cjs';
 export const stackTagSwitch = '/.ftest/stack-tags-on';
 
 const script = String.raw`
-const { existsSync } = require('node:fs');
+const { existsSync, readFileSync } = require('node:fs');
 const Module = require('node:module');
+const { fileURLToPath, pathToFileURL } = require('node:url');
+
+// The code that each of the project's CommonJS files really runs. A runner such as ts-node compiles it in memory.
+const codeByFile = new Map();
+const { _compile } = Module.prototype;
+Module.prototype._compile = function (code, file, ...rest) {
+  if (!String(file).includes('/node_modules/')) codeByFile.set(file, code);
+  return _compile.call(this, code, file, ...rest);
+};
+
+function runsAsStored(file) {
+  if (codeByFile.has(file)) return codeByFile.get(file).trim() === readFileSync(file, 'utf8').trim();
+  // Node's own removal of types keeps the lines, but a loader may compile the file instead.
+  const mayHaveLoader = /--(?:import|loader|experimental-loader)\b/.test([...process.execArgv, process.env.NODE_OPTIONS]);
+  return !/\.(?:[cm]?ts|[jt]sx)$/.test(file) || (process.features.typescript === 'strip' && !mayHaveLoader);
+}
+
+function mapInMemoryOf(name, file) {
+  const inline = [...(codeByFile.get(file) ?? '').matchAll(/\/\/# sourceMappingURL=data:[^,]*base64,(\S+)/g)].at(-1);
+  return inline ? new Module.SourceMap(JSON.parse(Buffer.from(inline[1], 'base64'))) : Module.findSourceMap(name);
+}
+
+// Returns a function from a position in the running code to one in a stored file, or to undefined if that is unknown.
+function locatorOf(name) {
+  const file = name.startsWith('file:') ? fileURLToPath(name) : name;
+  if (file === __filename) return () => undefined;
+  if (file.includes('/node_modules/') || runsAsStored(file)) return (line, column) => [file, line, column];
+  const map = mapInMemoryOf(name, file);
+  return (line, column) => {
+    const entry = map?.findEntry(line - 1, column - 1);
+    if (entry?.generatedLine !== line - 1 || !entry.originalSource) return undefined;
+    const source = fileURLToPath(new URL(entry.originalSource, pathToFileURL(file)));
+    return existsSync(source) ? [source, entry.originalLine + 1, entry.originalColumn + 1] : undefined;
+  };
+}
+
+const locators = new Map();
+
+function describe(frame) {
+  const name = frame.getFileName();
+  try {
+    if (!locators.has(name)) locators.set(name, locatorOf(name));
+    const position = locators.get(name)(frame.getLineNumber(), frame.getColumnNumber());
+    return position ? [[...position, frame.getFunctionName()]] : [];
+  } catch {
+    // A missing file or a malformed map must not fail the application's statement.
+    return [];
+  }
+}
 
 const needsTag = (text) => typeof text === 'string' && !text.includes('/*ftest-stack ') && existsSync('${stackTagSwitch}');
 
@@ -33,9 +82,7 @@ function stackOf(callee) {
   Object.assign(Error, { stackTraceLimit, prepareStackTrace });
   // Beyond a pool is the code that has released the connection.
   const poolAt = frames.findIndex((frame) => frame.getFileName().includes('/pg-pool/'));
-  return frames
-    .slice(0, poolAt < 0 ? undefined : poolAt)
-    .map((frame) => [frame.getFileName(), frame.getLineNumber(), frame.getColumnNumber(), frame.getFunctionName()]);
+  return frames.slice(0, poolAt < 0 ? undefined : poolAt).flatMap(describe);
 }
 
 const tagOf = (callee) => ' /*ftest-stack ' + Buffer.from(JSON.stringify(stackOf(callee))).toString('hex') + '*/';
