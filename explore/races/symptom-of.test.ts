@@ -29,3 +29,35 @@ test.each([
 ])('%s: a %s in %s with %j new rows', (symptom, method, ...difference) => {
   expect(symptomOf('twice', `${method} /orders`, suspectOf(...difference))).toBe(symptom);
 });
+
+const time = '2027-01-01T10:00:00';
+const order = { id: 1, total: 30, state: 'paid' };
+
+/** Each function returns the rows that one request inserts, by table. The first column is the key. */
+test.each([
+  ['history', 'a link to a bare stamp', (id) => ({ a: { id, time }, b: { stamp: id, order: 1 } }), []],
+  ['history', 'a snapshot with its stamp', (id) => ({ a: { id, by: 'ann' }, b: { stamp: id, ...order } }), ['b']],
+  ['duplicate', 'a link that is checked first', (id) => ({ a: { id, time }, b: { stamp: id, order: 1 } }), ['b']],
+  ['duplicate', 'a link to a row with content', (id) => ({ a: { id, time, sum: 30 }, b: { a: id, order: 1 } }), []],
+  ['duplicate', 'a shipment', (id) => ({ a: { id, order: 1, time } }), []],
+  ['duplicate', 'a payment with the same columns', (id) => ({ a: { ...order, id, order: 1 } }), []],
+  ['duplicate', 'a payment beside a snapshot', (id) => ({ a: { id, sum: 30 }, b: { n: id + 9, ...order } }), []],
+  [
+    'duplicate',
+    "a payment with a snapshot's own number",
+    (id) => ({ a: { id, sum: 30, order: 1 }, b: { n: id, ...order } }),
+    [],
+  ],
+])('%s: %s', (symptom, _, rowsOf, reads) => {
+  const inserts = [7, 8]
+    .flatMap((id) => Object.entries(rowsOf(id)))
+    .map(([table, after]) => ({ table, after, key: `[${Object.values(after)[0]}]` }));
+  const update = { table: 'orders', key: '[1]', before: { ...order, state: 'open' }, after: order };
+  const suspect = {
+    kind: 'state',
+    run: { replies: [ok, ok], statements: [{ reads, writes: [] }], changes: [update, ...inserts] },
+    nearest: { replies: [ok, ok] },
+    differences: Object.keys(rowsOf(0)).map((table) => ({ table, inserted: { actual: 2, serial: 1 }, rows: [] })),
+  };
+  expect(symptomOf('twice', 'POST /orders', suspect)).toBe(symptom);
+});

@@ -1,5 +1,6 @@
 /** Finds the strongest evidence that a difference is harmful. */
 
+import { revisionTablesOf } from './revision-tables.ts';
 import { isAboutData, type Outcome, type TableDifference } from '../../checkers/serial/outcome.ts';
 import { resourcesOf } from '../../harness/races/access.ts';
 import type { RaceForm } from '../../harness/races/results.ts';
@@ -17,8 +18,8 @@ const isContentOfSession = ({ table, inserted }: TableDifference): boolean =>
 const hasRepeatedRows = ({ inserted }: TableDifference): boolean =>
   inserted.actual > inserted.serial && inserted.serial > 0;
 
-function isDeletion({ changes }: Outcome, name: string): boolean {
-  const ofData = changes.filter(({ table }) => !isNamedLikeHistory(table));
+function isDeletion({ changes }: Outcome, name: string, isHistory: (table: string) => boolean): boolean {
+  const ofData = changes.filter(({ table }) => !isHistory(table));
   // A DELETE may only mark its row. A request that consumes a token also deletes one, but does more.
   return name.startsWith('DELETE ') || (ofData.length > 0 && ofData.every(({ after }) => after === undefined));
 }
@@ -29,12 +30,14 @@ export function symptomOf(form: RaceForm, firstName: string, suspect: Suspect): 
   if (run.brokenRules !== undefined) return 'broken-rule';
   if (laterFailure !== undefined) return 'later-failure';
   if (kind === 'error') return 'error';
-  const deletesTwice = form === 'twice' && isDeletion(run, firstName);
+  const revisions = revisionTablesOf(suspect);
+  const isHistory = (table: string): boolean => revisions.includes(table) || isNamedLikeHistory(table);
+  const deletesTwice = form === 'twice' && isDeletion(run, firstName, isHistory);
   if (!isAboutData(suspect)) return deletesTwice ? 'double-deletion' : 'replies';
 
   const services = resourcesOf(run.statements.filter(({ protocol }) => protocol === 'http')).writes;
   if (differences.some((each) => hasRepeatedRows(each) && services.includes(each.table))) return 'repeated-effect';
-  const ofData = differences.filter(({ table }) => !isNamedLikeHistory(table));
+  const ofData = differences.filter(({ table }) => !isHistory(table));
   if (ofData.length === 0 && deletesTwice) return 'double-deletion';
   const missesRefusal = kind === 'state' && hasRefusal(nearest) && successesOf(run) > successesOf(nearest);
   if (ofData.length === 0 && !missesRefusal) return 'history';
