@@ -5,7 +5,7 @@ import { type Document, isAlias, isCollection, isNode, type Node, YAMLMap, YAMLS
 import { isWithin, raceKinds } from '../../checkers/serial/outcome.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { AcceptanceHints, RaceFinding, RaceIdentity, RaceSearchResults } from '../../harness/races/results.ts';
-import { areSameRequests, hasFullyPassed, namesRequests, type StaleRace } from '../../harness/races/verdict.ts';
+import { namesExactly, hasFullyPassed, namesRequests, type StaleRace } from '../../harness/races/verdict.ts';
 import { maskOutput } from '../../harness/secrets/secrets.ts';
 import { encodeText, readText, YamlFile, type YamlValue } from '../../harness/support/yaml-file.ts';
 
@@ -72,7 +72,7 @@ function readRequests(value: YamlValue): readonly string[] {
 }
 
 const hasRequests = (entry: AcceptedEntry, requests: readonly string[]): boolean =>
-  [entry.requests, ...entry.alsoWith].some((each) => (entry.isExact ? areSameRequests : namesRequests)(each, requests));
+  [entry.requests, ...entry.alsoWith].some((each) => (entry.isExact ? namesExactly : namesRequests)(each, requests));
 
 function hasPlaces(entry: AcceptedEntry, found: readonly string[]): boolean {
   // A key may contain a credential, which the file has masked.

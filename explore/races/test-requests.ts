@@ -10,7 +10,7 @@ import { isWarm } from '../../harness/harvest/case-positions.ts';
 import { conflicts, overlaps, resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
 import { type HttpRequest, identifiesUser } from '../../harness/races/http-messages.ts';
 import type { AwaitedJob } from '../../harness/races/jobs.ts';
-import { requestNameOf, withoutAction } from '../../harness/races/names.ts';
+import { requestNameOf, withoutAction, withoutRowNames } from '../../harness/races/names.ts';
 import type { RaceJob } from '../../harness/races/results.ts';
 import type { Background, RecordedRequest, Recording, Statement } from '../../harness/races/trial.ts';
 
@@ -139,12 +139,14 @@ export function testRequestsOf(requests: readonly RecordedTwice[], rules: DataRu
   const rowNames = rowNamesOf(requests);
   return requests.map(([recorded, again], index) => {
     const { request, position, reply } = recorded;
+    const searched = recorded.lookups.map(({ value }) => value);
+    // Stored names spell out the inferred values, which only `:name` matches.
+    const searchedIds = recorded.lookups.flatMap(({ value, isInferred }) => (isInferred ? [] : value));
     // A harvested request must keep its name if only its own test is harvested.
     const ids =
-      recorded.origin === undefined
-        ? rowNames
-        : new Set([...rowNamesOf([[recorded, again]]), ...recorded.lookups.map(({ value }) => value)]);
-    const name = requestNameOf(request, again.request, ids);
+      recorded.origin === undefined ? rowNames : new Set([...rowNamesOf([[recorded, again]]), ...searchedIds]);
+    const ownName = requestNameOf(request, again.request, ids);
+    const name = recorded.origin === undefined ? ownName : withoutRowNames(ownName, recorded.origin.route, searched);
     const effects = effectsOf(recorded, rules);
     const statements = recorded.statements.map((each) => withoutWritesTo(each, effects.touches));
     const { reads, writes } = resourcesOf([...statements, { reads: [], writes: tablesOf(effects.changes) }]);

@@ -39,6 +39,10 @@ function distanceOf({ host, guest }: Move): number {
   return differing.some(([, other]) => other === 0) ? Number.POSITIVE_INFINITY : differing.length;
 }
 
+/** Counts the further rows that a request names in one column, such as another user beside its own. A move may confuse those. */
+const ambiguityOf = ({ conditions }: Candidate): number =>
+  conditions.length - new Set(conditions.map(({ table, column }) => `${table}.${column}`)).size;
+
 /** Returns the guest's request as its test would have sent it with the host's data. */
 function moved({ host, guest }: Move): HarvestedRequest {
   const replacementOf = (lookup: Lookup): string | undefined => {
@@ -82,9 +86,14 @@ export function fixtureCasesOf(candidates: readonly Candidate[]): readonly Harve
         .filter((guest) => areOfOtherTests(host, guest) && conflictOf({ host, guest }) > 0)
         .map((guest) => ({ host, guest })),
     )
-    .map((move) => ({ ...move, conflict: conflictOf(move), distance: distanceOf(move) }))
+    .map((move) => ({
+      ...move,
+      conflict: conflictOf(move),
+      distance: distanceOf(move),
+      ambiguity: ambiguityOf(move.guest),
+    }))
     .filter(({ distance }) => Number.isFinite(distance))
-    .sort((a, b) => b.conflict - a.conflict || a.distance - b.distance);
+    .sort((a, b) => b.conflict - a.conflict || a.distance - b.distance || a.ambiguity - b.ambiguity);
   const cases = new Map<string, HarvestedCase>();
   const pairCounts = new Map<string, number>();
   for (const move of moves) {

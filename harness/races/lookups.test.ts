@@ -13,6 +13,9 @@ test.each([
   [`UPPER("users"."email"::text) = UPPER('ann@example.org')`, [], ['users.email']],
   ['`teams`.`id` IN (7) AND users.size = 3', [], ['teams.id']],
   [`users.code = '${uuid.replaceAll('-', '')}'::uuid`, [], ['users.code']],
+  ['teams.id = $1::INTEGER', [{ hex: '00000007' }], ['teams.id']],
+  ['users.code = $1', [{ hex: uuid.replaceAll('-', '') }], ['users.code']],
+  ['users.email = $1', [{ hex: Buffer.from('ann@example.org').toString('hex') }], ['users.email']],
   ['t.id = $2', ['1', '7'], ['users.id', 'teams.id']],
   ["users.email = 'bob@example.org' AND users.id = teams.owner", [], []],
 ])('finds the values of a request in the condition %s', (condition, parameters, places) => {

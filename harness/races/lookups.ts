@@ -2,7 +2,7 @@
 
 import type { Change } from '../../checkers/serial/outcome.ts';
 import { contentOf, isString, tokensOf } from '../sql/sql-tokens.ts';
-import type { DecodedRequest, SqlRequest } from '../statements/decoded-request.ts';
+import type { DecodedRequest, ExactValue, SqlRequest } from '../statements/decoded-request.ts';
 import type { Resources } from '../statements/footprint.ts';
 import { decoded } from './fields.ts';
 import { type HttpMessage, type HttpRequest, textOf } from './http-messages.ts';
@@ -13,6 +13,8 @@ export interface Lookup {
   readonly table: string;
   readonly column: string;
   readonly value: string;
+  /** Set if the value was a binary parameter without a type. */
+  readonly isInferred?: true;
 }
 
 type Addressed = HttpMessage & Pick<HttpRequest, 'path'>;
@@ -27,14 +29,21 @@ const searched = { statementsMax: 100, lengthMax: 16_384 };
 
 export const unquoted = (name = ''): string => name.replace(/["`]/g, '');
 
-function valueAfter(words: readonly string[], operator: number, { parameters }: SqlRequest): string | undefined {
+/** A driver such as asyncpg sends binary parameters without their types. Keys are text, integers, or UUIDs. */
+function keyOfBytes(hex: string): string | undefined {
+  const text = Buffer.from(hex, 'hex').toString();
+  if (!/[\p{Cc}\ufffd]/u.test(text)) return text;
+  if (hex.length === 32) return withHyphens(hex);
+  return [4, 8, 16].includes(hex.length) ? String(BigInt(`0x${hex}`)) : undefined;
+}
+
+function valueAfter(words: readonly string[], operator: number, { parameters }: SqlRequest): ExactValue | undefined {
   let at = operator + 1;
   while (/^(?:\(|upper|lower|binary)$/i.test(words[at] ?? '')) at++;
   const word = words[at] ?? '';
   if (isString(word)) return contentOf(word);
   if (/^\d+$/.test(word)) return word;
-  const parameter = /^\$\d/.test(word) ? parameters[Number(word.slice(1)) - 1] : undefined;
-  return typeof parameter === 'string' ? parameter : undefined;
+  return /^\$\d/.test(word) ? parameters[Number(word.slice(1)) - 1] : undefined;
 }
 
 /** Skips the ends of functions and casts, as in `UPPER(users.email::text) =`. */
@@ -52,10 +61,16 @@ function conditionsOf({ decoded: request, reads, writes }: SentStatement): reado
   const words = tokensOf(request.sql.slice(start, start + searched.lengthMax)).map(({ text }) => text);
   const tables = [...reads, ...writes];
   return words.flatMap((word, at) => {
-    const value = /^(?:=|in|i?like)$/i.test(word) ? valueAfter(words, at, request) : undefined;
+    const sent = /^(?:=|in|i?like)$/i.test(word) ? valueAfter(words, at, request) : undefined;
+    const value = typeof sent === 'string' ? sent : sent?.hex && keyOfBytes(sent.hex);
     if (!value) return [];
     const [qualifier, column] = columnBefore(words, at);
-    return (tables.includes(qualifier) ? [qualifier] : tables).map((table) => ({ table, column, value }));
+    return (tables.includes(qualifier) ? [qualifier] : tables).map((table) => ({
+      table,
+      column,
+      value,
+      ...(value !== sent && { isInferred: true as const }),
+    }));
   });
 }
 

@@ -1,5 +1,6 @@
 /** Names for requests and Redis keys that stay the same between runs. */
 
+import { decoded } from './fields.ts';
 import { uuidPattern } from '../../checkers/serial/generated-values.ts';
 import { truncate } from '../../history/display.ts';
 import { maskSecrets } from '../secrets/secrets.ts';
@@ -65,6 +66,31 @@ export function requestNameOf(request: HttpRequest, again = request, rowNames?: 
   return operation === undefined ? name + actionSuffixOf(request, again) : name;
 }
 
+/** Stands for a segment that older accepted files and finding files spell out. */
+const rowName = ':name';
+
+/**
+ * Hides the segments by which a harvested request names a row, as in `/:name/members`. They differ between tests, and may be masked.
+ *
+ * @param route The framework's pattern, which has the fixed segments.
+ * @param searched The values that the request has searched its database for.
+ */
+export function withoutRowNames(name: string, route: string, searched: readonly string[]): string {
+  const fixed = route.split(/[/ ^$#(]/);
+  return name.replace(/(?<=^\S+ \S*\/)[^/ ]+/g, (segment) =>
+    searched.includes(decoded(segment)) && !fixed.includes(segment) ? rowName : segment,
+  );
+}
+
+/** Gives a name the segments that a stored one has in place of `:name`. */
+export function withRowNamesOf(stored: string, name: string): string {
+  const parts = stored.split(/([/ ])/);
+  return name
+    .split(/([/ ])/)
+    .map((part, i) => (part === rowName ? (parts[i] ?? part) : part))
+    .join('');
+}
+
 /** Whether a request may be the one that got this name in another run. */
 export function hasName(request: HttpRequest, name: string): boolean {
   const ownName = requestNameOf(request);
@@ -76,7 +102,7 @@ export function hasName(request: HttpRequest, name: string): boolean {
   )
     return false;
   const [own, given] = [withoutAction(ownName).split('/'), withoutAction(name).split('/')];
-  return own.length === given.length && given.every((each, i) => each === ':id' || each === own[i]);
+  return own.length === given.length && given.every((each, i) => each === ':id' || each === rowName || each === own[i]);
 }
 
 export const describePair = ({ requests, form }: Pick<RacePair, 'requests' | 'form'>): string =>

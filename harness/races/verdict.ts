@@ -5,7 +5,7 @@ import type { RaceKind } from '../../checkers/serial/outcome.ts';
 import { plural } from '../../history/display.ts';
 import { maskOutput } from '../secrets/secrets.ts';
 import { abridged, type RaceGap } from './gaps.ts';
-import { withoutAction } from './names.ts';
+import { withoutAction, withRowNamesOf } from './names.ts';
 import type { RaceCounts, RaceFinding, RaceIdentity, RacePair, RaceSearchResults } from './results.ts';
 
 /** A finding of a search that has ended. */
@@ -77,9 +77,18 @@ export const isFailing = (kind: RaceKind, isStrict = false): boolean =>
 export const areSameRequests = (one: readonly string[], other: readonly string[]): boolean =>
   JSON.stringify(one.map(maskOutput).sort()) === JSON.stringify(other.map(maskOutput).sort());
 
-/** Like `areSameRequests`, but stored names without an action match every action. */
+/** Like `areSameRequests`, but a stored name may spell out the name of a row. */
+export const namesExactly = (stored: readonly string[], requests: readonly string[]): boolean =>
+  [requests, requests.toReversed()].some((names) =>
+    areSameRequests(
+      stored,
+      names.map((name, i) => withRowNamesOf(stored[i] ?? '', name)),
+    ),
+  );
+
+/** Like `namesExactly`, but stored names without an action match every action. */
 export const namesRequests = (stored: readonly string[], requests: readonly string[]): boolean =>
-  areSameRequests(stored, requests) || areSameRequests(stored, requests.map(withoutAction));
+  namesExactly(stored, requests) || namesExactly(stored, requests.map(withoutAction));
 
 /** Whether every order of a pair was tested without a finding. */
 export const hasFullyPassed = ({ status, reason, ordersLeftOut }: RacePair): boolean =>
