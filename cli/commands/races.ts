@@ -1,3 +1,4 @@
+import { remediesOfReplays, rethrowWithRemedies } from './races-remedies.ts';
 import { parseArgs } from 'node:util';
 import { findConfig } from '../../engine/config/config.ts';
 import { type GivenOptions, libraryOptions } from '../../engine/options/table.ts';
@@ -15,8 +16,10 @@ export async function racesCommand(target: string, options: GivenOptions<'races'
     'stopping and reporting the findings so far; press Ctrl-C again to quit immediately',
     (event) => output.onEvent(event),
     obtainPrivileges,
-  ).finally(() => output.stop());
-  output.printResults(results);
+  )
+    .finally(() => output.stop())
+    .catch(rethrowWithRemedies);
+  output.printResults(results, await remediesOfReplays(results));
   const code = exitCodeOf(results.valid);
   await reportToGithub(code, () => githubReportOf(results));
   return code;

@@ -1,5 +1,6 @@
 /** Prints a search for races: its progress, each finding with strong evidence as soon as it is confirmed, and the summary. */
 
+import type { RemediesOf } from '../../reports/races/failed-replays.ts';
 import type { GivenOptions } from '../../engine/options/table.ts';
 import type { ProgressEvent } from '../../engine/progress.ts';
 import { describePair } from '../../harness/races/names.ts';
@@ -43,13 +44,13 @@ export class RacesOutput {
     await this.#display.stop();
   }
 
-  printResults(results: RaceResults): void {
+  printResults(results: RaceResults, remediesOf?: RemediesOf): void {
     if (this.#options.json) {
       printJson(results);
       return;
     }
     for (const finding of prominentOf(results.findings)) this.#printFinding(finding, false);
-    process.stdout.write(withoutWorkflowCommands(`\n${renderRacesSummary(results, terminal())}`));
+    process.stdout.write(withoutWorkflowCommands(`\n${renderRacesSummary(results, terminal(), remediesOf)}`));
   }
 
   async #start({ target, seed, runtime }: TestSpec): Promise<void> {

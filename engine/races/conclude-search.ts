@@ -1,5 +1,7 @@
 /** Gives a search for races its verdict, and writes its files. */
 
+import { failedReplaysFile } from '../../harness/harvest/failed-replay.ts';
+import { formatFailedReplays } from '../../reports/races/failed-replays.ts';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
@@ -57,6 +59,7 @@ export async function concludeSearch(
     excerpts: source ? readExcerpts(locations) : {},
   };
   writeSearch(folder, search);
+  if (results.failedReplays) replaceFile(join(folder, failedReplaysFile), formatFailedReplays(results.failedReplays));
   const xml = renderRacesJunit(results);
   replaceFile(join(folder, 'junit.xml'), xml);
   if (junit !== undefined) writeFileSync(junit, xml);

@@ -60,6 +60,14 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     const { findings, pairs, counts, harvest, store } = results;
     expect(counts).toMatchObject({ routesHarvested: 3, routesReplayed: 2 });
     expect(subjectsOf(results, 'not-replayed')).toEqual(['POST /announce (got 500 instead of 200)']);
+    expect(results.failedReplays).toMatchObject([
+      {
+        test: 'announces',
+        error: expect.stringContaining('fetch failed'),
+        hints: [expect.stringContaining('hooks.example.com')],
+      },
+    ]);
+    expect(readFileSync(join(findings[0].file, '../../not-replayed.log'), 'utf8')).toContain('fetch failed');
     expect(findings[0]).toMatchObject({ kind: 'state', places: ['counters.total'], tests: ['adds'] });
     expect(pairs).toContainEqual(
       expect.objectContaining({ tests: ['adds', 'deletes'], orders: expect.toSatisfy(Boolean) }),
@@ -225,9 +233,8 @@ describe.skipIf(!canSimulate)('a harvest', () => {
       const results = await search(target, `${manage.join(' ')} test -v 2 __main__ > ${log}`, untilFindings(1));
       expect(readFileSync(log, 'utf8')).toContain('No migrations to apply');
       expect(results.counts).toMatchObject({ routesHarvested: 3, routesReplayed: 2 });
-      expect(subjectsOf(results, 'not-replayed')).toEqual([
-        'POST /upgrade (got 402 instead of 200, and its test mocks is_licensed)',
-      ]);
+      expect(subjectsOf(results, 'not-replayed')).toEqual(['POST /upgrade (got 402 instead of 200)']);
+      expect(results.failedReplays).toMatchObject([{ mocks: ['is_licensed'] }]);
       expect(results.findings[0]).toMatchObject({
         places: ['auth_user.last_name'],
         tests: ['__main__.Tests.test_name'],

@@ -1,5 +1,6 @@
 /** Replays a finding of `races`: records its test again, and tests only its pair of requests. */
 
+import { describeFailedReplays } from '../../reports/races/failed-replays.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import { isJobName } from '../../harness/races/names.ts';
 import { registerCommand } from '../../harness/secrets/secrets.ts';
@@ -63,6 +64,8 @@ export async function replayRace(
   const mayTakeOtherPath = search.findings.length === 0 && !search.pairs.some(({ hasStoredHold }) => hasStoredHold);
   if (tests !== undefined && mayTakeOtherPath && !session.signal.aborted) search = await searchWith(false);
   for (const message of search.warnings) session.emit({ type: 'warning', message });
+  for (const { text } of describeFailedReplays(search.failedReplays))
+    session.emit({ type: 'warning', message: displayText(`Not replayed: ${text}`) });
   const recheck = verdictOfRecheck(kept, search);
   const { race } = recheck;
   if (race === undefined) session.signal.throwIfAborted();

@@ -1,13 +1,16 @@
 /** Accounts for the routes of a harvest: each either has a request that replays, or a gap. */
 
+import type { FailedReplay } from '../../harness/harvest/failed-replay.ts';
 import { omissions } from '../../harness/harvest/harvest.ts';
 import { type Gaps, gapKinds } from '../../harness/races/gaps.ts';
 import type { RequestSource } from '../../harness/races/request-source.ts';
-import type { RaceCounts } from '../../harness/races/results.ts';
-import type { RequestOrigin } from '../../harness/races/trial.ts';
+import type { RaceCounts, RaceSearchResults } from '../../harness/races/results.ts';
+import type { RecordedRequest, RequestOrigin } from '../../harness/races/trial.ts';
 import { plural } from '../../history/display.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import type { TestRequest } from './test-requests.ts';
+
+const failuresMax = 50;
 
 const replays = ({ deviation }: RequestOrigin): boolean => deviation === undefined;
 
@@ -33,4 +36,18 @@ export function routeCountsOf(tests: readonly RecordedTest[]): Pick<RaceCounts, 
     return { routesHarvested: trials.source.routes, routesReplayed: new Set(replayed).size };
   }
   return {};
+}
+
+/** Whether these are the requests of a harvest, and none has behaved as in its test. */
+export const replaysNothing = (requests: readonly RecordedRequest[]): boolean =>
+  requests.length > 0 && requests.every(({ origin }) => origin !== undefined && !replays(origin));
+
+export function failedReplaysOf(tests: readonly RecordedTest[]): Pick<RaceSearchResults, 'failedReplays'> {
+  const failures = new Map<string, FailedReplay>();
+  for (const { name: request, origin, followsReset } of tests.flatMap(({ requests }) => requests)) {
+    const { test = '', deviation, evidence } = origin ?? {};
+    if (followsReset && deviation && evidence)
+      failures.set(`${request} ${deviation} ${evidence.error}`, { request, test, deviation, ...evidence });
+  }
+  return failures.size === 0 ? {} : { failedReplays: [...failures.values()].slice(0, failuresMax) };
 }

@@ -18,7 +18,7 @@ import { capitalize, displayList, plural } from '../../history/display.ts';
 import { agendaOf, type Round } from './agenda.ts';
 import { isDerived } from './derived-requests.ts';
 import { Findings } from './findings.ts';
-import { routeCountsOf } from './harvested-routes.ts';
+import { failedReplaysOf, replaysNothing, routeCountsOf } from './harvested-routes.ts';
 import { withJobs } from './jobs/find-jobs.ts';
 import { jobCountsOf, noteUntestedJobs } from './jobs/job-counts.ts';
 import { runInOrder, type Task } from './ordered-tasks.ts';
@@ -140,6 +140,7 @@ export class RaceSearch {
       pairs: this.#pairs,
       counts: this.counts,
       problems: this.#problems,
+      ...failedReplaysOf(this.#tests),
       gaps,
       warnings: warningsOf(gaps),
       backgroundPlaces: [...new Set(backgroundPlaces)],
@@ -241,7 +242,7 @@ export class RaceSearch {
       async run() {
         const trials = new Trials(test, counted);
         const plain = await recordTest(trials, ignore);
-        const hasJobs = typeof plain !== 'string' && needsJobs && trials.canTestJobs;
+        const hasJobs = typeof plain !== 'string' && needsJobs && trials.canTestJobs && !replaysNothing(plain.requests);
         recorded[index] = hasJobs ? await withJobs(plain, width, storedJobs) : plain;
       },
     }));
@@ -257,6 +258,10 @@ export class RaceSearch {
     }
     const { requests, writingRequests } = this.counts;
     if (requests === 0 || writingRequests > 0) return;
+    if (this.#tests.every((test) => replaysNothing(test.requests))) {
+      this.#problems.push('No harvested request behaves in the simulator as in its test.');
+      return;
+    }
     const sources = this.#tests.map(({ trials }) => trials.source);
     const subject = capitalize(displayList(sources.map(describeSource)));
     const hasOnlyScenarios = sources.every(({ kind }) => kind === 'scenario');

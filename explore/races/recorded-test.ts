@@ -10,7 +10,7 @@ import type { Background, Recording, Statement } from '../../harness/races/trial
 import { capitalize, plural, truncate } from '../../history/display.ts';
 import { noteBlindSpots } from './blind-spots.ts';
 import { losesOnlyDerived, withUsefulRequests } from './derived-requests.ts';
-import { noteLostRoutes } from './harvested-routes.ts';
+import { noteLostRoutes, replaysNothing } from './harvested-routes.ts';
 import type { TestJob } from './jobs/test-jobs.ts';
 import { withCredentials } from './session-credentials.ts';
 import { mayBeOfJob, type RecordedTwice, recordedTwice, type TestRequest, testRequestsOf } from './test-requests.ts';
@@ -171,7 +171,9 @@ async function recordWith(trials: Trials, ignored: readonly string[]): Promise<R
   if (first.idle === undefined && unsent !== undefined)
     return `${subject} has no request that can be sent, starting with ${unsent}.`;
   if (first.idle === undefined) return `${subject} ${explainNoRequests(isCommand, first)}`;
-  const { recording: second, failure: laterFailure } = await trials.recordAgain(report);
+  const { recording: second, failure: laterFailure } = replaysNothing(first.requests)
+    ? report
+    : await trials.recordAgain(report);
   if (second === undefined || second.requests.length === 0)
     return `${subject} ran once, but failed with another seed: ${withHints(laterFailure)}`;
 

@@ -82,6 +82,13 @@ describe('harvests', () => {
     );
   });
 
+  test('a search ends after one recording if no request replays', async () => {
+    expect(await search({ source, requests: [from('a', safeDeposit, { status: 201 })] })).toMatchObject({
+      problems: [expect.stringContaining('No harvested request')],
+      counts: { routesReplayed: 0, runs: 1 },
+    });
+  });
+
   test('a later request of a case may deviate', async () => {
     const later = from('a', withdrawal, { status: 201 });
     expectNoGap('not-replayed', await search({ source, requests: [from('a', safeDeposit), later] }));

@@ -22,7 +22,11 @@ export const missingWrites = ({ writes }: HarvestedRequest, written: readonly st
 
 const listOf = (names: readonly string[]): string => displayList(names.slice(0, namesShownMax));
 
-function differenceOf(
+/**
+ * Returns a clause, or undefined if the request has got the same status as in its test, and has either written the same tables or
+ * left a task to a worker.
+ */
+export function deviationFromTest(
   expected: HarvestedRequest,
   { status, writes, tasks }: Replayed,
   hasWorkers: boolean,
@@ -35,18 +39,4 @@ function differenceOf(
   // The task may be due later. If it never changes anything, the search lists it as untested.
   if (hasWorkers) return undefined;
   return `${difference}; it enqueued ${listOf(tasks)}, but the target has no worker role`;
-}
-
-/**
- * Returns a clause, or undefined if the request has got the same status as in its test, and has either written the same tables or
- * left a task to a worker.
- */
-export function deviationFromTest(
-  expected: HarvestedRequest,
-  actual: Replayed,
-  hasWorkers: boolean,
-): string | undefined {
-  const difference = differenceOf(expected, actual, hasWorkers);
-  if (difference === undefined || expected.mocks.length === 0) return difference;
-  return `${difference}, and its test mocks ${listOf(expected.mocks)}`;
 }

@@ -22,7 +22,7 @@ export const gapKinds = {
   },
   'not-replayed': {
     reason: 'these requests did not behave in the simulator as in their tests, so they were not raced',
-    remedy: "Give the target the test's configuration, or add a stand-in if the test mocks a service.",
+    remedy: "Compare the target's configuration with that of their tests.",
   },
   'recorded-status': {
     reason: 'requests of a HAR file did not get their recorded status',

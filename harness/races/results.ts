@@ -1,5 +1,6 @@
 /** The results of a search for races. Credentials are masked in all of their text, but nothing is escaped. */
 
+import type { FailedReplay } from '../harvest/failed-replay.ts';
 import type { RaceKind, Reply, TableDifference } from '../../checkers/serial/outcome.ts';
 import type { ApplicationStep, Cause } from '../causes/application-trace.ts';
 import type { TestSelection } from '../harvest/harvest.ts';
@@ -182,6 +183,8 @@ export interface RaceSearchResults {
   readonly counts: RaceCounts;
   /** For each test that could not be recorded or has nothing to test, a message that may have several lines. */
   readonly problems: readonly string[];
+  /** Up to 50 harvested requests that did not behave as in their tests. Absent if there are none. */
+  readonly failedReplays?: readonly FailedReplay[];
   /** Everything that was not raced or not compared. */
   readonly gaps: readonly RaceGap[];
   /** The gaps that need attention, one sentence each. */

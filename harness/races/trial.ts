@@ -4,6 +4,7 @@
  * never stored or shown.
  */
 
+import type { ReplayEvidence } from '../harvest/failed-replay.ts';
 import type { ColumnUse } from '../../checkers/serial/allowances/claims.ts';
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import type { Change, Outcome, Reply, RunContext } from '../../checkers/serial/outcome.ts';
@@ -198,6 +199,8 @@ export interface RequestOrigin {
   readonly route: string;
   /** A clause that says how it has behaved differently than in that test. */
   readonly deviation?: string | undefined;
+  /** Present with a deviation. */
+  readonly evidence?: ReplayEvidence | undefined;
   readonly derivation?: Derivation | undefined;
 }
 

@@ -1,5 +1,6 @@
 /** Renders the report of a search for races as one self-contained file. */
 
+import { describeFailedReplays } from './failed-replays.ts';
 import type { Validity } from '../../checkers/checker.ts';
 import { abridged, describeGap } from '../../harness/races/gaps.ts';
 import { describePair } from '../../harness/races/names.ts';
@@ -124,6 +125,10 @@ function limitsView(results: RaceResults): Part {
   const sentences = [
     interrupted && 'The search was interrupted.',
     routes !== undefined && `Harvest: ${routes}.`,
+    ...describeFailedReplays(results.failedReplays).flatMap(({ text, remedies }) => [
+      `Not replayed: ${text}`,
+      ...remedies,
+    ]),
     jobs !== undefined && `Background work: ${jobs}.`,
     leftOut !== undefined && `Left out: ${leftOut}.`,
     ...(gaps === undefined ? formerLimitsOf(results) : []),

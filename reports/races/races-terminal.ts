@@ -1,5 +1,8 @@
 /** Renders the findings and the summary of a search for races as text. */
 
+import { join } from 'node:path';
+import { failedReplaysFile } from '../../harness/harvest/failed-replay.ts';
+import { describeFailedReplays, type RemediesOf } from './failed-replays.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { abridged, describeGap, isWarning } from '../../harness/races/gaps.ts';
 import { describePair } from '../../harness/races/names.ts';
@@ -58,7 +61,7 @@ export function renderRace({ headline, details, explanation, cause }: RaceFindin
 }
 
 /** Renders the verdict, the list of findings, the extent of the search, and the next commands. */
-export function renderRacesSummary(results: RaceResults, terminal: Terminal): string {
+export function renderRacesSummary(results: RaceResults, terminal: Terminal, remediesOf?: RemediesOf): string {
   const { valid, reason, problems } = results;
   const writer = new SummaryWriter(terminal);
   // The verdict's line may already have the whole problem.
@@ -71,6 +74,7 @@ export function renderRacesSummary(results: RaceResults, terminal: Terminal): st
   writeFindings(writer, results, terminal);
   writer.line();
   writeExtent(writer, results);
+  writeFailedReplays(writer, results, remediesOf);
   writeAccepted(writer, results);
   writer.line();
   writeCommands(writer, results);
@@ -116,6 +120,19 @@ function writeExtent(writer: SummaryWriter, results: RaceResults): void {
     writer.field(isWarning(gap) ? 'warning' : 'gap', `[${gap.code}] ${describeGap(gap)} ${gap.remedy}`);
   if (gaps.length > gapsListedMax)
     writer.field('gap', `${gaps.length - gapsListedMax} more; the report and --json have all`);
+}
+
+function writeFailedReplays(
+  writer: SummaryWriter,
+  { failedReplays, store }: RaceResults,
+  remediesOf?: RemediesOf,
+): void {
+  if (failedReplays === undefined) return;
+  for (const { text, remedies } of describeFailedReplays(failedReplays, remediesOf)) {
+    writer.field('failed', text);
+    for (const remedy of remedies) writer.field('remedy', remedy);
+  }
+  writer.unwrappedField('log', join(store, failedReplaysFile));
 }
 
 function writeAccepted(writer: SummaryWriter, results: RaceResults): void {

@@ -1,14 +1,24 @@
 /** Records a test's requests with what each reads and writes, and then what the application does by itself. */
 
+import type { HttpResponse } from '../../harness/races/http-messages.ts';
+import type { ExpectedRequest } from './sources/sender.ts';
+import { ReplayWatch } from './replay-watch.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Reply, RunContext } from '../../checkers/serial/outcome.ts';
+import type { RunContext } from '../../checkers/serial/outcome.ts';
 import { deviationFromTest, missingWrites } from '../../harness/harvest/deviation.ts';
-import type { Derivation, HarvestedRequest, ReadingRequest } from '../../harness/harvest/harvest.ts';
+import type { HarvestedRequest, ReadingRequest } from '../../harness/harvest/harvest.ts';
 import { hasWorkerRole } from '../../harness/harvest/workers.ts';
 import { resourcesOf } from '../../harness/races/access.ts';
 import { mayBeginJob } from '../../harness/races/jobs.ts';
 import { lookupsOf } from '../../harness/races/lookups.ts';
-import type { RecordedRequest, Recording, SequenceValues, Statement, TrialReport } from '../../harness/races/trial.ts';
+import type {
+  RecordedRequest,
+  Recording,
+  RequestOrigin,
+  SequenceValues,
+  Statement,
+  TrialReport,
+} from '../../harness/races/trial.ts';
 import { valuesOf } from '../../harness/races/values.ts';
 import { Application, decompressed } from '../user-tests/application.ts';
 import type { RequestHandler } from '../user-tests/test-proxy.ts';
@@ -55,8 +65,7 @@ export class Recorder {
   #restarts = 0;
   #hasReset = false;
   /** The next request as its suite has seen it, if it is harvested. */
-  #expected: HarvestedRequest | undefined;
-  #derivation: Derivation | undefined;
+  #expected: ExpectedRequest | undefined;
   #readers: readonly ReadingRequest[] = [];
   /** Undefined if the data may have changed since it was marked. */
   #markedSequences: SequenceValues | undefined;
@@ -76,7 +85,7 @@ export class Recorder {
     const test = new UserTest(this.#setting, this.#record);
     const failure = await test.run({
       reset: () => (this.#hasReset = true),
-      expect: (request, derivation) => ([this.#expected, this.#derivation] = [request, derivation]),
+      expect: (request) => (this.#expected = request),
       latest: () => this.#requests.at(-1),
       offer: (readers) => (this.#readers = readers),
     });
@@ -111,7 +120,7 @@ export class Recorder {
   readonly #record: RequestHandler = async (request, position, client) => {
     if (this.#requests.length === requestsMax)
       throw new Error(`the test sends more than ${requestsMax} requests, which is the limit`);
-    const [watch, followsReset, expected, derivation] = [this.#watch, this.#hasReset, this.#expected, this.#derivation];
+    const [watch, followsReset, expected] = [this.#watch, this.#hasReset, this.#expected];
     this.#hasReset = false;
     let sequences = this.#markedSequences;
     if (sequences === undefined || followsReset || hasWrite(watch.statements)) {
@@ -120,6 +129,8 @@ export class Recorder {
       this.#markedSequences = sequences;
     }
     this.#noteStrayWork(watch.statements.splice(0));
+    const isPredictable = expected !== undefined && (expected.derivation === undefined || followsReset);
+    const replay = isPredictable ? new ReplayWatch(this.#setting, this.#application.nodeFor(request).node) : undefined;
     const startMs = performance.now();
     const result = await watch.beforeWorkers(() => watch.during(0, () => forward(request, client, this.#application)));
     const response = result === 'open' ? undefined : result;
@@ -134,9 +145,7 @@ export class Recorder {
     const isReset = truncates(statements) || deletesAllData(request, statements, effects.changes);
     this.#hasReset ||= isReset;
     const { body, ...reply } = this.#application.replyOf(request, response);
-    const isPredictable = expected !== undefined && (derivation === undefined || followsReset);
-    const deviation = isPredictable ? this.#deviationOf(expected, reply, statements) : undefined;
-    const origin = expected && { test: expected.test, route: expected.route, deviation, derivation };
+    const origin = expected && this.#originOf(expected, replay, response, statements);
     const exclusion = exclusionOf({ origin, isReset, isOpen: result === 'open' });
     const isKept = mayWrite && response !== undefined && response.body.length <= keptBodyBytesMax;
     this.#requests.push({
@@ -163,9 +172,20 @@ export class Recorder {
     for (const each of statements) if (each.isAfterReply || each.isFromWorker) this.#strayWork.set(each.site, each);
   }
 
-  #deviationOf(expected: HarvestedRequest, { status }: Reply, statements: readonly Statement[]): string | undefined {
-    const actual = { status, writes: resourcesOf(statements).writes, tasks: tasksOf(statements) };
-    return deviationFromTest(expected, actual, this.#hasWorkers);
+  /** @param replay Undefined if the request need not behave as in its test. */
+  #originOf(
+    expected: ExpectedRequest,
+    replay: ReplayWatch | undefined,
+    response: HttpResponse | undefined,
+    statements: readonly Statement[],
+  ): RequestOrigin {
+    const origin = { test: expected.test, route: expected.route, derivation: expected.derivation };
+    const actual = { status: response?.status, writes: resourcesOf(statements).writes, tasks: tasksOf(statements) };
+    const deviation = deviationFromTest(expected, actual, this.#hasWorkers);
+    if (replay === undefined || deviation === undefined) return origin;
+    const evidence = replay.evidenceOf(expected, response);
+    if (this.#requests.length === 0 && this.#setting.trial.watchesIdle) replay.announce(expected, deviation, evidence);
+    return { ...origin, deviation, evidence };
   }
 
   /**

@@ -26,6 +26,13 @@ export interface CronCommands {
   start(name: string, copy: 0 | 1): CronRun;
 }
 
+/** The parts of a node that may explain why a request fails. */
+export interface ServerOutput {
+  /** Gets each further line of its log. */
+  onLog: ((line: string) => void) | undefined;
+  readonly variableNames: readonly string[];
+}
+
 /** The parts of a running cluster that a trial uses. */
 export interface TrialSetting {
   readonly trial: Trial;
@@ -36,6 +43,7 @@ export interface TrialSetting {
   /** The context of the scenario as which the whole trial runs. */
   readonly context: ScenarioContext;
   readonly nodes: readonly NamedNode[];
+  serverOf(node: string): ServerOutput;
   readonly holds: Holds;
   readonly scope: ScenarioScope;
   readonly startClient: StartClient;

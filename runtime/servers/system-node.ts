@@ -136,6 +136,7 @@ export class SystemNode extends PodNode {
   readonly versions: ServerVersion[];
   /** The answers to `status`, with times on the machine's clock. */
   readonly termPolls: TermPoll[] = [];
+  onLog: ((line: string) => void) | undefined;
   readonly #statusIntervals = new StatusIntervals();
   /** The number of times that the node has started or that one of its processes was killed. */
   #incarnations = 0;
@@ -411,7 +412,12 @@ export class SystemNode extends PodNode {
     return (this.versions.at(-1) as ServerVersion).query(this.#system, this.endpoint);
   }
 
+  get variableNames(): readonly string[] {
+    return Object.keys(this.#plan.environment ?? {});
+  }
+
   override log(line: string): void {
+    this.onLog?.(line);
     this.versions.at(-1)?.read(line, this.#system.versionInLog);
     if (this.#options.hasStatusTrigger) this.#statusIntervals.logged(line);
     this.#logReadiness.logged(line);

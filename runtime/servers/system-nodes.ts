@@ -386,8 +386,9 @@ export class SystemNodes implements Hosting {
     const running = { ...parts, system: this.#system, startClient: this.#testStarter() };
     const { trial } = this.#test.spec;
     if (trial !== undefined) {
+      const serverOf = (id: string): SystemNode => this.#nodes.find((node) => node.id === id)!;
       const performTrial: Scenario = async (context) => {
-        this.#trialReport = await runTrial({ ...running, trial, context, cron: this.#cron });
+        this.#trialReport = await runTrial({ ...running, trial, context, serverOf, cron: this.#cron });
       };
       return new ScenarioRunner({ ...options, scenario: performTrial });
     }

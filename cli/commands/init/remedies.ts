@@ -130,18 +130,23 @@ const fallbacks: Readonly<Record<Obstacle['part'], string>> = {
   other: 'ftest does not know an edit for this error. ftest doctor checks this machine.',
 };
 
-export function remediesFor(obstacle: Obstacle, project: Project): readonly string[] {
+/** @param variables The names that the target sets, if they are known. */
+export function knownRemediesFor(message: string, project: Project, variables?: readonly string[]): readonly string[] {
   const known = remedies.flatMap(([evidence, edit]) => {
-    const match = evidence.exec(obstacle.message);
+    const match = evidence.exec(message);
     return match === null ? [] : edit(match, project);
   });
-  const unset = unsetVariablesIn(obstacle, project).map((name) => `${name}: '…'`);
-  const edits = [...known, ...(unset.length > 0 ? [`Add ${displayList(unset)} to the environment.`] : [])];
-  return edits.length > 0 ? edits : [fallbacks[obstacle.part]];
+  const unset = (variables ? unsetVariablesIn(message, variables, project) : []).map((name) => `${name}: '…'`);
+  return [...known, ...(unset.length > 0 ? [`Add ${displayList(unset)} to the environment.`] : [])];
+}
+
+export function remediesFor({ message, variables, part }: Obstacle, project: Project): readonly string[] {
+  const edits = knownRemediesFor(message, project, variables);
+  return edits.length > 0 ? edits : [fallbacks[part]];
 }
 
 /** Lists the variables that the application reads, that the plan does not set, and that the error calls missing. */
-function unsetVariablesIn({ message, variables }: Obstacle, project: Project): readonly string[] {
+function unsetVariablesIn(message: string, variables: readonly string[], project: Project): readonly string[] {
   const complaints = message.match(
     /^.*(?:KeyError|missing|required|must |not set|Set the|undefined|not found|failed|placeholder).*|^\w+$/gim,
   );

@@ -35,7 +35,7 @@ function originOf(
   statements: readonly Statement[],
 ): RequestOrigin | undefined {
   if (harvested === undefined) return undefined;
-  const expected: Partial<HarvestedRequest> = { ...harvested, mocks: [] };
+  const expected: Partial<HarvestedRequest> = harvested;
   const actual = { status, writes: resourcesOf(statements).writes, tasks: [] };
   const deviation = deviationFromTest(expected as HarvestedRequest, actual, false);
   return { test: harvested.test, route: `${method} ${path}`, deviation };

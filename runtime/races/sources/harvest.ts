@@ -65,7 +65,7 @@ async function sendCase(
   const { derivation } = harvested;
   const recorded: RecordedRequest[] = [];
   for (const request of requestsOf(harvested)) {
-    observer.expect(request, derivation);
+    observer.expect({ ...request, derivation });
     await send(url, request);
     const latest = observer.latest();
     if (latest === undefined) continue;

@@ -5,12 +5,17 @@ import type { Position, RecordedRequest } from '../../../harness/races/trial.ts'
 import type { TestUrls } from '../../user-tests/test-urls.ts';
 import type { TrialSetting } from '../setting.ts';
 
+export interface ExpectedRequest extends HarvestedRequest {
+  /** That of its case. */
+  readonly derivation: Derivation | undefined;
+}
+
 /** Takes what only a source knows about its requests. */
 export interface SourceObserver {
   /** Notes that the source has replaced all data, and that its next request follows this position. */
   reset(position: Position): void;
   /** Notes how the next request has behaved in its test. */
-  expect(request: HarvestedRequest, derivation?: Derivation): void;
+  expect(request: ExpectedRequest): void;
   /** Returns the request that was answered last, or undefined in an experiment. */
   latest(): RecordedRequest | undefined;
   /** Notes requests that the source does not send. */

@@ -1,4 +1,4 @@
-/** Remembers the outside hosts that native programs have looked up in vain. */
+/** Remembers the outside hosts that programs have looked up in vain. */
 
 import { standInAdvice } from '../../../../harness/systems/stand-ins.ts';
 import type { Incarnation } from '../incarnation.ts';

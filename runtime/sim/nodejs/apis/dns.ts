@@ -1,4 +1,5 @@
 /** Resolves the names of the cluster's nodes. Any other name is outside the simulation, unless it cannot exist. */
+import { noteUnknownHost } from '../../machine/network/unknown-hosts.ts';
 import dns from 'node:dns';
 import { isIP } from 'node:net';
 import { refuse, refuseHost } from '../../machine/escapes.ts';
@@ -17,9 +18,10 @@ function addressOf(incarnation: Incarnation, name: string): string | undefined {
   if (isIP(name) !== 0) return name;
   if (isLoopback(name.toLowerCase())) return '127.0.0.1';
   const machine = incarnation.world.stateOf(linksOf).resolve(incarnation.machine, name);
-  if (machine !== undefined || reservedDomains.test(name) || incarnation.world.allowsUnknownNames)
-    return machine?.address;
-  return refuseHost(incarnation, 'looked up', name);
+  if (machine !== undefined || reservedDomains.test(name)) return machine?.address;
+  if (!incarnation.world.allowsUnknownNames) return refuseHost(incarnation, 'looked up', name);
+  noteUnknownHost(incarnation, name);
+  return undefined;
 }
 
 /** Returns the values for the callback, or the error. */
