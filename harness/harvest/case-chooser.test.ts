@@ -121,6 +121,7 @@ describe('rivals', () => {
   test('are a later user of the test with the own row, and the same user with the most similar row', () => {
     const rivals = rivalsOf(
       sent('DELETE /teams/1/users/1', { test: 't', rows, sql, headers: bearer('one') }),
+      sent('GET /public', { test: 't', sql: [count('teams')], context: { address: '::1' } }),
       sent('GET /me', { test: 't', sql: [find('users', 3)], headers: bearer('three') }),
     );
     expect(rivals).toMatchObject([
@@ -167,7 +168,12 @@ describe('a request of another test', () => {
     expect(moved.headers).toEqual(bearer('x.3.y'));
   });
 
-  test.each([{ sql: [insert('comments')] }, { context: { settings: {} } }])('is not paired with %j', (fields) => {
-    expect(pairsOf(deletion(), comment(fields))).toEqual([]);
+  test("takes the other's settings, but not another kind of login", () => {
+    const [[moved]] = pairsOf(deletion({ context: { settings: 1 } }), comment({ context: { settings: 2 }, headers: bearer('x') }));
+    expect(moved).toMatchObject({ context: { settings: 1 }, headers: bearer('x') });
+  });
+
+  test('is not paired without a conflict', () => {
+    expect(pairsOf(deletion(), comment({ sql: [insert('comments')] }))).toEqual([]);
   });
 });

@@ -2,11 +2,11 @@
 
 import { overlaps } from '../races/access.ts';
 import type { Lookup } from '../races/lookups.ts';
-import { type Candidate, haveSameSettings } from './candidate.ts';
+import type { Candidate } from './candidate.ts';
 import { counterpartOf, findsRow, isSamePlace, isSameValue, rowCountOf } from './copied-rows.ts';
 import { isOfSessions } from './deviation.ts';
 import type { HarvestedCase, HarvestedRequest } from './harvest.ts';
-import { loginKeyOf, withLoginOf, withLoginValues, withRows } from './readdressing.ts';
+import { logInAlike, loginKeyOf, withLoginOf, withLoginValues, withRows } from './readdressing.ts';
 
 /** Beyond `unrestricted` pairs, a route gets only `ofRoute`. A replay has few routes, so it keeps the pair of its finding. */
 const pairsMax = { unrestricted: 20, ofRoute: 4, total: 200 };
@@ -43,7 +43,7 @@ function distanceOf({ host, guest }: Move): number {
 const ambiguityOf = ({ conditions }: Candidate): number =>
   conditions.length - new Set(conditions.map(({ table, column }) => `${table}.${column}`)).size;
 
-/** Returns the guest's request as its test would have sent it with the host's data. */
+/** Returns the guest's request as its test would have sent it with the host's data and settings. */
 function moved({ host, guest }: Move): HarvestedRequest {
   const replacementOf = (lookup: Lookup): string | undefined => {
     if (!findsRow(lookup, guest.data)) return undefined;
@@ -54,14 +54,17 @@ function moved({ host, guest }: Move): HarvestedRequest {
       : host.conditions.findLast((each) => isSamePlace(each, lookup) && findsRow(each, host.data));
     return ofHost?.value ?? counterpartOf(lookup, guest.data, host.data);
   };
-  const request = withRows(guest, replacementOf);
+  const { settings } = host.request.context;
+  const context = { ...guest.request.context, ...(settings !== undefined && { settings }) };
+  const request = { ...withRows(guest, replacementOf), context };
   const replaced = guest.conditions
     .map((lookup) => [lookup.value, replacementOf(lookup) ?? lookup.value] as const)
     .filter(([own, other]) => !isSameValue(own, other));
   if (replaced.length === 0) return request;
   const withOwnUser = withLoginValues(request, (value) => replaced.find(([own]) => isSameValue(own, value))?.[1]);
   // A signed token cannot be given another id.
-  return loginKeyOf(withOwnUser) === loginKeyOf(request) ? withLoginOf(host.request, request) : withOwnUser;
+  const isUnchanged = loginKeyOf(withOwnUser) === loginKeyOf(request);
+  return isUnchanged && logInAlike(host.request, request) ? withLoginOf(host.request, request) : withOwnUser;
 }
 
 /** A deletion comes last, so that the recording shows what both requests write. */
@@ -98,11 +101,10 @@ export function fixtureCasesOf(candidates: readonly Candidate[]): readonly Harve
   const pairCounts = new Map<string, number>();
   for (const move of moves) {
     if (cases.size === pairsMax.total) break;
-    const [one, other] = [move.host.request, move.guest.request];
-    const routes = [one.route, other.route].sort();
+    const routes = [move.host.request.route, move.guest.request.route].sort();
     const hasRoom =
       cases.size < pairsMax.unrestricted || routes.every((route) => (pairCounts.get(route) ?? 0) < pairsMax.ofRoute);
-    if (!hasRoom || cases.has(String(routes)) || !haveSameSettings(one, other)) continue;
+    if (!hasRoom || cases.has(String(routes))) continue;
     cases.set(String(routes), caseOf(move));
     for (const route of routes) pairCounts.set(route, (pairCounts.get(route) ?? 0) + 1);
   }
