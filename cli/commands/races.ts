@@ -1,4 +1,3 @@
-import { remediesOfReplays, rethrowWithRemedies } from './races-remedies.ts';
 import { parseArgs } from 'node:util';
 import { findConfig } from '../../engine/config/config.ts';
 import { type GivenOptions, libraryOptions } from '../../engine/options/table.ts';
@@ -8,6 +7,7 @@ import { reportToGithub } from '../terminal/github.ts';
 import { obtainPrivileges } from '../terminal/privileges.ts';
 import { githubReportOf, RacesOutput } from '../terminal/races-output.ts';
 import { inTerminal } from '../terminal/session.ts';
+import { remediesOfReplays, rethrowWithRemedies } from './races-remedies.ts';
 
 export async function racesCommand(target: string, options: GivenOptions<'races'>): Promise<ExitCode> {
   const output = new RacesOutput(options);

@@ -1,12 +1,12 @@
 /** Prints a search for races: its progress, each finding with strong evidence as soon as it is confirmed, and the summary. */
 
-import type { RemediesOf } from '../../reports/races/failed-replays.ts';
 import type { GivenOptions } from '../../engine/options/table.ts';
 import type { ProgressEvent } from '../../engine/progress.ts';
 import { describePair } from '../../harness/races/names.ts';
 import type { RaceFinding } from '../../harness/races/results.ts';
 import type { RaceResults } from '../../harness/races/verdict.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import type { RemediesOf } from '../../reports/races/failed-replays.ts';
 import { hasStrongEvidence, prominentFindingsMax, prominentOf } from '../../reports/races/finding-groups.ts';
 import { type RacesSnapshot, startRacesDisplay } from '../../reports/races/races-progress.ts';
 import { renderRace, renderRacesSummary } from '../../reports/races/races-terminal.ts';

@@ -5,7 +5,7 @@ import { type Document, isAlias, isCollection, isNode, type Node, YAMLMap, YAMLS
 import { isWithin, raceKinds } from '../../checkers/serial/outcome.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { AcceptanceHints, RaceFinding, RaceIdentity, RaceSearchResults } from '../../harness/races/results.ts';
-import { namesExactly, hasFullyPassed, namesRequests, type StaleRace } from '../../harness/races/verdict.ts';
+import { hasFullyPassed, namesExactly, namesRequests, type StaleRace } from '../../harness/races/verdict.ts';
 import { maskOutput } from '../../harness/secrets/secrets.ts';
 import { encodeText, readText, YamlFile, type YamlValue } from '../../harness/support/yaml-file.ts';
 

@@ -1,10 +1,9 @@
 /** Gives a search for races its verdict, and writes its files. */
 
-import { failedReplaysFile } from '../../harness/harvest/failed-replay.ts';
-import { formatFailedReplays } from '../../reports/races/failed-replays.ts';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
+import { failedReplaysFile } from '../../harness/harvest/failed-replay.ts';
 import type { RaceSearchResults } from '../../harness/races/results.ts';
 import {
   hasFailedTest,
@@ -18,6 +17,7 @@ import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { unnamedStack } from '../../harness/systems/stack.ts';
 import { locationsIn, readExcerpts } from '../../reports/explain/source-excerpts.ts';
+import { formatFailedReplays } from '../../reports/races/failed-replays.ts';
 import { renderRacesJunit } from '../../reports/races/races-junit.ts';
 import { replaceFile } from '../../reports/store/store.ts';
 import { createSearchFolder, findingsFolder, writeSearch } from '../../reports/store/stored-search.ts';

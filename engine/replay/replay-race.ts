@@ -1,11 +1,11 @@
 /** Replays a finding of `races`: records its test again, and tests only its pair of requests. */
 
-import { describeFailedReplays } from '../../reports/races/failed-replays.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import { isJobName } from '../../harness/races/names.ts';
 import { registerCommand } from '../../harness/secrets/secrets.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import { displayText } from '../../history/display.ts';
+import { describeFailedReplays } from '../../reports/races/failed-replays.ts';
 import type { GivenOptions } from '../options/table.ts';
 import type { Session } from '../progress.ts';
 import { defaultAcceptedFile, readAccepted } from '../races/accepted-file.ts';

@@ -1,11 +1,11 @@
 /** Finds the strongest evidence that a difference is harmful. */
 
-import { revisionTablesOf } from './revision-tables.ts';
 import { isAboutData, type Outcome, type TableDifference } from '../../checkers/serial/outcome.ts';
 import { resourcesOf } from '../../harness/races/access.ts';
 import type { RaceForm } from '../../harness/races/results.ts';
 import type { RaceSymptom } from '../../harness/races/symptoms.ts';
 import type { Suspect } from './comparison.ts';
+import { revisionTablesOf } from './revision-tables.ts';
 import { isNamedLikeBookkeeping, isNamedLikeHistory, isNamedLikeSessions } from './suggestive-names.ts';
 
 const successesOf = ({ replies }: Outcome): number => replies.filter((reply) => reply?.kind === 'ok').length;

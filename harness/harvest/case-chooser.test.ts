@@ -169,7 +169,10 @@ describe('a request of another test', () => {
   });
 
   test("takes the other's settings, but not another kind of login", () => {
-    const [[moved]] = pairsOf(deletion({ context: { settings: 1 } }), comment({ context: { settings: 2 }, headers: bearer('x') }));
+    const [[moved]] = pairsOf(
+      deletion({ context: { settings: 1 } }),
+      comment({ context: { settings: 2 }, headers: bearer('x') }),
+    );
     expect(moved).toMatchObject({ context: { settings: 1 }, headers: bearer('x') });
   });
 

@@ -80,12 +80,18 @@ export const loginKeyOf = (request: HarvestedRequest): string => JSON.stringify(
 
 const loginKindOf = ({ headers, context }: HarvestedRequest): string =>
   JSON.stringify([
-    headers.map(([name]) => name.toLowerCase()).filter(identifiesUser).sort(),
-    Object.keys(context).filter((name) => context[name] !== null).sort(),
+    headers
+      .map(([name]) => name.toLowerCase())
+      .filter(identifiesUser)
+      .sort(),
+    Object.keys(context)
+      .filter((name) => context[name] !== null)
+      .sort(),
   ]);
 
 /** Whether the two identify their users by the same headers and fields. An anonymous request lacks some. */
-export const logInAlike = (one: HarvestedRequest, other: HarvestedRequest): boolean => loginKindOf(one) === loginKindOf(other);
+export const logInAlike = (one: HarvestedRequest, other: HarvestedRequest): boolean =>
+  loginKindOf(one) === loginKindOf(other);
 
 /** Returns the request with the credentials and the context of another. */
 export const withLoginOf = (other: HarvestedRequest, request: HarvestedRequest): HarvestedRequest => ({

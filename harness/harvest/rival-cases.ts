@@ -4,7 +4,15 @@ import type { Lookup } from '../races/lookups.ts';
 import { type Candidate, hasSucceeded, haveSameSettings } from './candidate.ts';
 import { isSamePlace, isSameValue, keysWith, siblingOf } from './copied-rows.ts';
 import type { HarvestedCase, HarvestedRequest } from './harvest.ts';
-import { logInAlike, loginKeyOf, loginValuesOf, requestKeyOf, withLoginOf, withLoginValues, withRows } from './readdressing.ts';
+import {
+  logInAlike,
+  loginKeyOf,
+  loginValuesOf,
+  requestKeyOf,
+  withLoginOf,
+  withLoginValues,
+  withRows,
+} from './readdressing.ts';
 
 /** The first request that a test has sent with some credentials. */
 export type Login = Pick<Candidate, 'request' | 'conditions'>;
@@ -23,7 +31,7 @@ const withRow = (candidate: Candidate, row: Lookup, value: string): HarvestedReq
 /** Uses another login of the test. A request for the user's own row gets the row of that user. */
 function asOtherLogin(candidate: Candidate, login: Login): readonly HarvestedRequest[] {
   const { request } = candidate;
-  if (loginKeyOf(login.request) === loginKeyOf(request) ) return [];
+  if (loginKeyOf(login.request) === loginKeyOf(request)) return [];
   if (!logInAlike(login.request, request) || !haveSameSettings(login.request, request)) return [];
   const [own, other] = [candidate, login].map(userRowOf);
   if (own && other && isSamePlace(own, other) && own.value !== other.value)

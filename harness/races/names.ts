@@ -1,10 +1,10 @@
 /** Names for requests and Redis keys that stay the same between runs. */
 
-import { decoded } from './fields.ts';
 import { uuidPattern } from '../../checkers/serial/generated-values.ts';
 import { truncate } from '../../history/display.ts';
 import { maskSecrets } from '../secrets/secrets.ts';
 import { actionsOf } from './actions.ts';
+import { decoded } from './fields.ts';
 import { forms } from './forms.ts';
 import { graphqlOperationOf } from './graphql.ts';
 import type { HttpRequest } from './http-messages.ts';

@@ -1,8 +1,8 @@
 /** The results of a search for races. Credentials are masked in all of their text, but nothing is escaped. */
 
-import type { FailedReplay } from '../harvest/failed-replay.ts';
 import type { RaceKind, Reply, TableDifference } from '../../checkers/serial/outcome.ts';
 import type { ApplicationStep, Cause } from '../causes/application-trace.ts';
+import type { FailedReplay } from '../harvest/failed-replay.ts';
 import type { TestSelection } from '../harvest/harvest.ts';
 import type { GapCode, RaceGap } from './gaps.ts';
 import type { RaceSymptom } from './symptoms.ts';

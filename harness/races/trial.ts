@@ -4,11 +4,11 @@
  * never stored or shown.
  */
 
-import type { ReplayEvidence } from '../harvest/failed-replay.ts';
 import type { ColumnUse } from '../../checkers/serial/allowances/claims.ts';
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import type { Change, Outcome, Reply, RunContext } from '../../checkers/serial/outcome.ts';
 import type { ApplicationStep } from '../causes/application-trace.ts';
+import type { ReplayEvidence } from '../harvest/failed-replay.ts';
 import type { Derivation, ReadingRequest } from '../harvest/harvest.ts';
 import type { Access, Protocol } from './access.ts';
 import type { RaceGap } from './gaps.ts';

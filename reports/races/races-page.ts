@@ -1,6 +1,5 @@
 /** Renders the report of a search for races as one self-contained file. */
 
-import { describeFailedReplays } from './failed-replays.ts';
 import type { Validity } from '../../checkers/checker.ts';
 import { abridged, describeGap } from '../../harness/races/gaps.ts';
 import { describePair } from '../../harness/races/names.ts';
@@ -23,6 +22,7 @@ import { facts, panes, renderShell, withCount } from '../html/shell.ts';
 import { figures } from '../html/summary.ts';
 import type { StoredSearch } from '../store/stored-search.ts';
 import { confirmationOf } from './confirmation.ts';
+import { describeFailedReplays } from './failed-replays.ts';
 import { groupsOf, prominentOf } from './finding-groups.ts';
 import { commandView, detailsView, findingView, kindBadge } from './finding-view.ts';
 import { traceOf } from './race-trace.ts';

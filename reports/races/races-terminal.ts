@@ -1,9 +1,8 @@
 /** Renders the findings and the summary of a search for races as text. */
 
 import { join } from 'node:path';
-import { failedReplaysFile } from '../../harness/harvest/failed-replay.ts';
-import { describeFailedReplays, type RemediesOf } from './failed-replays.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { failedReplaysFile } from '../../harness/harvest/failed-replay.ts';
 import { abridged, describeGap, isWarning } from '../../harness/races/gaps.ts';
 import { describePair } from '../../harness/races/names.ts';
 import type { RaceFinding } from '../../harness/races/results.ts';
@@ -13,6 +12,7 @@ import { causeLines, screenLines } from '../application/cause-text.ts';
 import { verdictSign, verdictWord } from '../explain/verdict.ts';
 import { limited, SummaryWriter, styleOf, type Terminal } from '../terminal/summary-writer.ts';
 import { confirmationOf } from './confirmation.ts';
+import { describeFailedReplays, type RemediesOf } from './failed-replays.ts';
 import { groupsOf, prominentOf } from './finding-groups.ts';
 import {
   describeJobs,

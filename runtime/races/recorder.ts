@@ -1,14 +1,12 @@
 /** Records a test's requests with what each reads and writes, and then what the application does by itself. */
 
-import type { HttpResponse } from '../../harness/races/http-messages.ts';
-import type { ExpectedRequest } from './sources/sender.ts';
-import { ReplayWatch } from './replay-watch.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RunContext } from '../../checkers/serial/outcome.ts';
 import { deviationFromTest, missingWrites } from '../../harness/harvest/deviation.ts';
 import type { HarvestedRequest, ReadingRequest } from '../../harness/harvest/harvest.ts';
 import { hasWorkerRole } from '../../harness/harvest/workers.ts';
 import { resourcesOf } from '../../harness/races/access.ts';
+import type { HttpResponse } from '../../harness/races/http-messages.ts';
 import { mayBeginJob } from '../../harness/races/jobs.ts';
 import { lookupsOf } from '../../harness/races/lookups.ts';
 import type {
@@ -26,9 +24,11 @@ import type { DataWatch } from './data/data-watch.ts';
 import { exclusionOf } from './exclusion.ts';
 import { forward } from './forward.ts';
 import { pollMsMax, watchIdle } from './idle-watch.ts';
+import { ReplayWatch } from './replay-watch.ts';
 import { deletesAllData, truncates } from './resets.ts';
 import { advancedSequences } from './sequence-moves.ts';
 import type { TrialSetting } from './setting.ts';
+import type { ExpectedRequest } from './sources/sender.ts';
 import { followUpMs, StatementWatch, untilQuiet } from './statement-watch.ts';
 import { withStoredReads } from './stored-reads.ts';
 import { UncomparedDataWatch } from './uncompared-data.ts';

@@ -1,10 +1,11 @@
 /** Resolves the names of the cluster's nodes. Any other name is outside the simulation, unless it cannot exist. */
-import { noteUnknownHost } from '../../machine/network/unknown-hosts.ts';
+
 import dns from 'node:dns';
 import { isIP } from 'node:net';
 import { refuse, refuseHost } from '../../machine/escapes.ts';
 import type { Incarnation } from '../../machine/incarnation.ts';
 import { isLoopback, linksOf } from '../../machine/network/links.ts';
+import { noteUnknownHost } from '../../machine/network/unknown-hosts.ts';
 import { patch, type Untyped } from '../../machine/running.ts';
 
 /** The domains that RFC 6761 reserves. */
