@@ -172,7 +172,10 @@ describe.skipIf(!canSimulate)('a harvest', () => {
   test.skipIf(!findProgram('mariadbd'))('reads uncommitted fixtures from MySQL', async () => {
     const target = targetOf(nodeServer, { db: { kind: 'mariadb', schema: fixture('schema.sql') } });
     const url = 'mysql://ann:secret@localhost/shop?ssl={}&socketPath=$MYSQL_UNIX_PORT';
-    expect((await search(target, `DATABASE_URL="${url}" ${nodeSuite}`, onlyRecording)).counts).toMatchObject({
+    const other = 'mariadb --no-defaults -h db.test -u bob -psecret --default-auth=caching_sha2_password -e "DO 0"';
+    expect(
+      (await search(target, `${other} && DATABASE_URL="${url}" ${nodeSuite}`, onlyRecording)).counts,
+    ).toMatchObject({
       routesHarvested: 3,
       routesReplayed: 2,
     });

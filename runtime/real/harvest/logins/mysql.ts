@@ -13,6 +13,7 @@ const capabilities = { database: 1 << 3, ssl: 1 << 11, plugin: 1 << 19, longProo
 const replies = { moreData: 1, switchMethod: 0xfe, error: 0xff };
 const fastLoginSucceeded = 3;
 const nativeMethod = 'mysql_native_password';
+const cachingMethod = 'caching_sha2_password';
 
 /** The fields of a login before the user's name. A request for TLS has only these. */
 const fixedLoginBytes = 32;
@@ -23,9 +24,16 @@ interface Packet {
   readonly payload: Buffer;
 }
 
+interface Credentials {
+  readonly user: string;
+  readonly method: string;
+  readonly proof: Buffer;
+}
+
 async function takePacket(socket: Socket): Promise<Packet> {
   const header = await take(socket, 4);
-  return { sequence: header[3]!, payload: await take(socket, header.readUIntLE(0, 3)) };
+  const size = header.readUIntLE(0, 3);
+  return { sequence: header[3]!, payload: size === 0 ? Buffer.alloc(0) : await take(socket, size) };
 }
 
 function packetOf(sequence: number, payload: Buffer): Buffer {
@@ -63,19 +71,19 @@ function rewriteLogin(
   payload: Buffer,
   { username, password }: URL,
   nonce: Buffer,
-): { readonly user: string; readonly database: string; readonly login: Buffer } {
+): Credentials & { readonly database: string; readonly login: Buffer } {
   const fields = new Fields(payload);
   const fixed = Buffer.from(fields.bytes(fixedLoginBytes));
   const flags = fixed.readInt32LE();
   fixed.writeInt32LE((flags & ~capabilities.ssl) | capabilities.plugin | capabilities.database);
   const user = String(fields.terminatedString());
-  fields.bytes(flags & capabilities.longProof ? fields.count() : fields.integer(1));
+  const proof = fields.bytes(flags & capabilities.longProof ? fields.count() : fields.integer(1));
   const database = flags & capabilities.database ? fields.terminatedString() : Buffer.alloc(0);
-  if (flags & capabilities.plugin) fields.terminatedString();
-  const proof = proofOf(nativeMethod, password, nonce);
-  const credentials = [Buffer.from(`${username}\0`), Buffer.of(proof.length), proof];
+  const method = flags & capabilities.plugin ? String(fields.terminatedString()) : '';
+  const own = proofOf(nativeMethod, password, nonce);
+  const credentials = [Buffer.from(`${username}\0`), Buffer.of(own.length), own];
   const parts = [fixed, ...credentials, database, Buffer.from(`\0${nativeMethod}\0`), fields.bytes()];
-  return { user, database: String(database), login: packetOf(1, Buffer.concat(parts)) };
+  return { user, method, proof, database: String(database), login: packetOf(1, Buffer.concat(parts)) };
 }
 
 /** Resolves with the payload that accepts or refuses the login. */
@@ -91,6 +99,28 @@ async function answerChallenges(server: Socket, password: string): Promise<Buffe
   }
 }
 
+/**
+ * Completes the exchange that a client expects before its result, and resolves with the last sequence number. A client whose method
+ * differs from that of the greeting waits for a new challenge.
+ */
+async function acceptProof(
+  client: Socket,
+  { method, proof }: Credentials,
+  sequence: number,
+  nonce: Buffer,
+): Promise<number> {
+  let last: Packet = { sequence, payload: proof };
+  if (proof.length === 0 && method !== '') {
+    const challenge = [Buffer.of(replies.switchMethod), Buffer.from(`${method}\0`), nonce, Buffer.of(0)];
+    client.write(packetOf(sequence + 1, Buffer.concat(challenge)));
+    last = await takePacket(client);
+  }
+  // The proof of an empty password has at most one byte.
+  if (method !== cachingMethod || last.payload.length <= 1) return last.sequence;
+  client.write(packetOf(last.sequence + 1, Buffer.of(replies.moreData, fastLoginSucceeded)));
+  return last.sequence + 1;
+}
+
 export const logInToMysql: LogIn = async (socket, server, url, admit) => {
   const { payload: greeting } = await takePacket(server);
   if (greeting[0] === replies.error) {
@@ -104,10 +134,11 @@ export const logInToMysql: LogIn = async (socket, server, url, admit) => {
   const client = asksForTls ? await decrypted(socket) : socket;
   const { sequence, payload } = asksForTls ? await takePacket(client) : first;
   const superuser = new URL(url);
-  const { user, database, login } = rewriteLogin(payload, superuser, nonce);
-  if (database !== '') await admit?.(user, database);
+  const { database, login, ...credentials } = rewriteLogin(payload, superuser, nonce);
+  if (database !== '') await admit?.(credentials.user, database);
   server.write(login);
-  const result = packetOf(sequence + 1, await answerChallenges(server, superuser.password));
+  const lastSequence = await acceptProof(client, credentials, sequence, nonce);
+  const result = packetOf(lastSequence + 1, await answerChallenges(server, superuser.password));
   client.write(result);
   return { client, database: database || undefined, handshake: { greeting: packetOf(0, greeting), login, result } };
 };
