@@ -23,6 +23,7 @@ const projects = {
     'engine/races/search-pool.test.ts',
     'engine/simulator/{move-to-supervisor,yield-points}.test.ts',
     'examples/{go-in-simulator,native-programs,raft-store,ten-bugs}.test.ts',
+    'runtime/harvest/copies/sqlite.test.ts',
     'runtime/races/data/{contract,mysql-candidates}.test.ts',
     'runtime/sim/hosting/{servers/one-disk,servers/start-lines,stand-ins/stand-ins}.test.ts',
     'runtime/sim/linux/{call-sequences,checkpoint/checkpoint,hardware-random,probe-coverage,runtime-defaults}.test.ts',

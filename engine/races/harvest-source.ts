@@ -1,5 +1,6 @@
 /** Turns `--harvest COMMAND` into a source of requests. It runs the command unless its inputs are those of an earlier harvest. */
 
+import { relative } from 'node:path';
 import { type Harvest, omissions, routesOf, type TestSelection } from '../../harness/harvest/harvest.ts';
 import { hasWorkerRole } from '../../harness/harvest/workers.ts';
 import type { RequestSource } from '../../harness/races/request-source.ts';
@@ -16,9 +17,12 @@ import { migrationKeysOf } from '../../runtime/real/harvest/temporary-databases.
 import { projectHash } from '../../targets/real/databases/inputs.ts';
 import type { Session } from '../progress.ts';
 import { build, version } from '../version.ts';
+import { harvestNoticesOf } from './harvest-notices.ts';
 
 /** The end of a runner's output says how many tests have failed. */
 const summaryLinesMax = 4;
+
+const placesShownMax = 3;
 
 const host = '127.0.0.1';
 
@@ -64,6 +68,12 @@ function checkTarget({ spec }: Test, { databases = {}, stack }: ContainerSystem)
 const describeEnd = (exitCode: number | null): string =>
   exitCode === null ? 'did not exit' : `exited with code ${exitCode}`;
 
+function adviseOnDatabase({ sqlitePlaces }: HarvestedSuite): string {
+  if (sqlitePlaces.length === 0) return "The suite must connect to localhost, as the target's variables say.";
+  const places = displayList(sqlitePlaces.slice(0, placesShownMax).map((place) => relative('', place)));
+  return `The suite opens SQLite in ${places}. ftest converts SQLite's rows only for Python, and only if the target has PostgreSQL or MySQL with the same tables. Otherwise make the suite use DATABASE_URL. races cannot test an application that supports only SQLite.`;
+}
+
 function explainEmpty(suite: HarvestedSuite): string {
   const { harvest } = suite;
   const failure =
@@ -73,7 +83,7 @@ function explainEmpty(suite: HarvestedSuite): string {
     harvest.requests === 0
       ? `sent no request to an application in its own process.${failure} If the command or its scripts set PYTHONPATH, NODE_OPTIONS, or RUBYOPT, keep the old value too, as in PYTHONPATH=src:$PYTHONPATH. If its tests call a running server, use --test.`
       : omission === undefined
-        ? `sent ${plural(harvest.requests, 'request')}, but none wrote to the target's databases. The suite must connect to localhost, as the target's variables say.`
+        ? `sent ${plural(harvest.requests, 'request')}, but none wrote to the target's databases. ${adviseOnDatabase(suite)}`
         : `has no request that can be replayed: ${omissions[omission]}.`;
   return explain(suite, reason);
 }
@@ -171,6 +181,8 @@ export async function harvestSourceOf(
     notify(`reusing the harvest of ${describe(readHarvest(folder))}, because the project has not changed`);
   }
   const harvest = readHarvest(folder);
+  registerEnvironment(harvest.variables?.taken);
+  for (const notice of harvestNoticesOf(harvest)) notify(notice);
   return {
     kind: 'harvest',
     folder,

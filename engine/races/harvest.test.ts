@@ -222,6 +222,9 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     expect(counts).toMatchObject({ routesHarvested: 3, routesReplayed: 2 });
   });
 
+  test('needs a database, and says so before it runs the command', () =>
+    expect(search(targetOf(nodeServer, {}, { DATABASE_URL: '' }), 'true')).rejects.toThrow(/only SQLite/));
+
   test('never runs with an open network', () =>
     expect(search(targetOf(nodeServer), 'true', { runtime: 'process' })).rejects.toEqual(errorWith('unsupported')));
 
@@ -253,7 +256,7 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     const target = targetOf([python, '-B', '-m', ...start, '--host', '0.0.0.0', '--port', '3000'], postgres, {
       PYTHONPATH: fixture(name),
     });
-    const command = `${python} -B -m pytest -p no:cacheprovider ${fixture(`${name}/project.py`)}`;
+    const command = `COUNTERS=on ${python} -B -m pytest -p no:cacheprovider ${fixture(`${name}/project.py`)}`;
     const { counts, pairs } = await search(target, command, onlyRecording);
     expect(counts).toMatchObject({ routesHarvested: 1, routesReplayed: 1 });
     expect(pairs[0].tests).toEqual([expect.stringContaining('project.py::test_add')]);

@@ -232,7 +232,9 @@ function checkHasData(system: RegisteredSystem | undefined): void {
     system?.kind === 'server' && system.stack
       ? `no service of the stack runs a single server of ${anyTitleOf(allDescriptors)}`
       : `the target ${system?.name} has no field databases`;
-  throw SpecError.unsupported(`races compares the data of an application, but ${problem}: add one, or use explore`);
+  throw SpecError.unsupported(
+    `races compares the data of an application, but ${problem}: add one, or use explore. races cannot test an application that supports only SQLite`,
+  );
 }
 
 const sourceOf = (workload: string): RequestSource =>

@@ -18,6 +18,8 @@ export interface DatabaseCopy {
   readonly tables: readonly TableCopy[];
   /** The last value of each sequence that has been used. */
   readonly sequences: Readonly<Record<string, string>>;
+  /** If present, the names and values are SQLite's, and `sequences` has the last id of each table. */
+  readonly origin?: 'sqlite';
 }
 
 /** The content of a target's databases, by their names. */
@@ -85,11 +87,24 @@ export const omissions = {
 
 export type Omission = keyof typeof omissions;
 
+/** The variables that a suite has set itself. */
+export interface SuiteVariables {
+  /** The server gets these. */
+  readonly taken: Readonly<Record<string, string>>;
+  /** The names that the target sets to another value. */
+  readonly overruled: readonly string[];
+  /** The names of those that may apply only to the suite. */
+  readonly withheld: readonly string[];
+}
+
 export interface Harvest<Data = DataCopy> {
   /** The wall time at which the suite ended. */
   readonly endedAtMs: number;
   /** The number of requests that the suite sent. */
   readonly requests: number;
+  readonly variables?: SuiteVariables;
+  /** Whether the data of a request comes from SQLite. */
+  readonly usesSqlite?: boolean;
   readonly cases: readonly HarvestedCase<Data>[];
   /** One successful request for each route that reads. */
   readonly readers: readonly ReadingRequest[];

@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { getOrInsert } from '../../checkers/group-by.ts';
+import { registerEnvironment } from '../../harness/secrets/secrets.ts';
 import type { ContainerPlan } from '../../harness/systems/container-system.ts';
 import { keyOfContext, readHarvest } from './stored-harvest.ts';
 
@@ -17,11 +18,13 @@ export const tlsOnlyIfRequired = { PGSSLMODE: 'disable' };
 
 const folderOnNodes = '/etc/ftest-adapters';
 
+const sourceFolder = (): string => fileURLToPath(new URL('adapters/', import.meta.url));
+
 let sources: ReadonlyMap<string, string> | undefined;
 
 /** Returns the text of each file, by its relative path. */
 export function adapterFiles(): ReadonlyMap<string, string> {
-  const folder = fileURLToPath(new URL('adapters/', import.meta.url));
+  const folder = sourceFolder();
   sources ??= new Map(
     readdirSync(folder, { recursive: true, encoding: 'utf8' })
       .filter((path) => /\.(?:py|rb|cjs)$/.test(path))
@@ -72,10 +75,20 @@ function contextFilesOf(harvestFolder: string): Files {
   return [...new Map(contexts.map((each) => [`contexts/${keyOfContext(each)}`, JSON.stringify(each)]))];
 }
 
-/** Lets a simulated server restore the contexts of a harvest. */
-export const withReplayAdapters = (plan: ContainerPlan, harvestFolder: string): ContainerPlan =>
-  withAdapters(
-    { ...plan, environment: { ...tlsOnlyIfRequired, ...plan.environment } },
-    { FTEST_HARVEST_CONTEXTS: `${folderOnNodes}/contexts` },
+/** Lets a simulated server restore the contexts and variables of a harvest. */
+export function withReplayAdapters(plan: ContainerPlan, harvestFolder: string): ContainerPlan {
+  const { cases, variables } = readHarvest(harvestFolder);
+  registerEnvironment(variables?.taken);
+  const environment: Record<string, string> = { ...tlsOnlyIfRequired, ...variables?.taken, ...plan.environment };
+  const hasGuards = cases.some(({ requests }) => requests.some(({ context }) => context.guards !== undefined));
+  // The simulator of Node.js loads modules only from the real disk.
+  const nestOption = `--require ${JSON.stringify(join(sourceFolder(), 'nest.cjs'))}`;
+  return withAdapters(
+    { ...plan, environment },
+    {
+      FTEST_HARVEST_CONTEXTS: `${folderOnNodes}/contexts`,
+      ...(hasGuards && { NODE_OPTIONS: joined(' ', environment.NODE_OPTIONS, nestOption) }),
+    },
     getOrInsert(contextFiles, harvestFolder, () => contextFilesOf(harvestFolder)),
   );
+}

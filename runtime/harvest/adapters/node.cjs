@@ -10,6 +10,7 @@ const Module = require('node:module');
 const { relative } = require('node:path');
 const vm = require('node:vm');
 const { threadId } = require('node:worker_threads');
+const nest = require('./nest.cjs');
 
 const log = `${process.env.FTEST_HARVEST_LOGS}/${process.pid}.jsonl`;
 const write = (event) => appendFileSync(log, `${JSON.stringify({ version: 1, ...event })}\n`, { mode: 0o600 });
@@ -23,14 +24,12 @@ let lastId = threadId * 1e9;
 let startedTest;
 /** Jest runs each file in a new context. */
 const jestGlobals = [];
+const jestGlobal = () => jestGlobals.findLast((each) => each.deref()?.expect)?.deref();
 
 function testName() {
   const task = globalThis.__vitest_worker__?.current;
   if (task) return `${task.file?.name}: ${task.name}`;
-  const state = jestGlobals
-    .findLast((each) => each.deref()?.expect)
-    ?.deref()
-    .expect.getState?.();
+  const state = jestGlobal()?.expect.getState?.();
   if (state?.testPath) return `${relative('', state.testPath)}: ${state.currentTestName ?? 'a hook'}`;
   return startedTest;
 }
@@ -84,8 +83,62 @@ function followNodeTest() {
   }).enable();
 }
 
+/** Jest has its own loader. Vitest imports its dependencies, which a hook for CommonJS misses if they are ES modules. */
+function followNest() {
+  const followJest = ({ prototype }) => {
+    const { requireModuleOrMock } = prototype;
+    prototype.requireModuleOrMock = function (from, id) {
+      const exports = requireModuleOrMock.call(this, from, id);
+      if (id === '@nestjs/testing') nest.record(exports);
+      return exports;
+    };
+  };
+  const { load } = Module.prototype;
+  Module.prototype.load = function (file) {
+    load.call(this, file);
+    if (file.endsWith('/jest-runtime/build/index.js')) followJest(this.exports.default ?? this.exports);
+    if (file.endsWith('/@nestjs/testing/index.js')) nest.record(this.exports);
+  };
+  if (process.env.VITEST) nest.record(nest.projectModule('@nestjs/testing'));
+}
+
+/** Returns the innermost line of the project that is running, or only its file if it may have been compiled. */
+function callingPlace() {
+  const { stackTraceLimit, prepareStackTrace } = Error;
+  Object.assign(Error, { stackTraceLimit: 200, prepareStackTrace: (_, frames) => frames });
+  const frames = new Error().stack.map((frame) => [frame.getFileName()?.replace('file://', ''), frame.getLineNumber()]);
+  Object.assign(Error, { stackTraceLimit, prepareStackTrace });
+  const [file, line] =
+    frames.find(([path]) => path?.startsWith('/') && !path.includes('/node_modules/') && path !== __filename) ?? [];
+  const isSource = /\.[cm]?js$/.test(file) && !process.env.JEST_WORKER_ID && !process.env.VITEST;
+  return isSource ? `${file}:${line}` : file;
+}
+
+/** An ORM loads its driver on the line that configures it, but connects later, when that line is no longer on the stack. */
+function followSqlite() {
+  const { dlopen } = process;
+  process.dlopen = function (...args) {
+    if (/sqlite[^/]*\.node$/.test(args[1])) write({ event: 'sqlite', place: callingPlace() ?? args[1] });
+    return dlopen.apply(this, args);
+  };
+}
+
+let reportedVariables;
+
+function reportVariables() {
+  const entries = Object.entries((jestGlobal()?.process ?? process).env);
+  // Jest's copy of the environment accepts any value.
+  const values = Object.fromEntries(
+    entries.flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)]])),
+  );
+  if (JSON.stringify(values) !== reportedVariables) write({ event: 'variables', values });
+  reportedVariables = JSON.stringify(values);
+}
+
 /** @param describe Returns the route and the body when the response has ended. */
-function record({ method, url, originalUrl = url, headers }, response, describe) {
+function record(request, response, describe) {
+  const { method, url, originalUrl = url, headers } = request;
+  reportVariables();
   const id = ++lastId;
   const pairs = Object.entries(headers).flatMap(([name, values]) =>
     [values].flat().map((each) => [name, String(each)]),
@@ -96,7 +149,14 @@ function record({ method, url, originalUrl = url, headers }, response, describe)
     if (hasEnded) return;
     hasEnded = true;
     const { route, body } = describe();
-    write({ event: 'end', id, status: response.statusCode, route, body: body.toString('base64') });
+    write({
+      event: 'end',
+      id,
+      status: response.statusCode,
+      route,
+      body: body.toString('base64'),
+      context: nest.contexts.get(request),
+    });
   };
   response.prependListener('finish', finish).prependListener('close', finish);
 }
@@ -152,6 +212,8 @@ function followFastify({ fastify }) {
 
 if (process.env.FTEST_HARVEST_LOGS) {
   followTestNames();
+  followNest();
+  followSqlite();
   followServers(http.Server);
   followServers(https.Server);
   subscribe('fastify.initialization', followFastify);

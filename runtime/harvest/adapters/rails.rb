@@ -47,11 +47,30 @@ module FtestHarvest
       }
     end
 
-    def advise_against_sqlite
-      return if @has_advised || !defined?(ActiveRecord::ConnectionAdapters::SQLite3Adapter)
+    def report_sqlite
+      return if @has_reported_sqlite || !defined?(ActiveRecord::ConnectionAdapters::SQLite3Adapter)
 
-      @has_advised = true
-      write(event: 'advice', text: 'The suite uses SQLite. Set the adapter for test in config/database.yml to that of production.')
+      @has_reported_sqlite = true
+      write(event: 'sqlite', place: sqlite_place)
+    end
+
+    # An environment's section without such a line inherits an earlier one.
+    def sqlite_place
+      return 'DATABASE_URL' if ENV['DATABASE_URL']&.start_with?('sqlite')
+
+      file = Rails.application.paths['config/database'].existent.first if Rails.application
+      lines = file ? File.readlines(file, mode: 'rb') : []
+      start = lines.index { |line| line.start_with?("#{Rails.env}:") } || lines.size
+      section = (start + 1...lines.size).take_while { |index| !lines[index].match?(/\A\w/) }
+      found = [*section, *0...start].find { |index| lines[index].match?(/\A\s*(?:adapter|url):.*sqlite/) }
+      found ? "#{file}:#{found + 1}" : 'ActiveRecord'
+    end
+
+    # A forked process has its own file.
+    def report_variables
+      values = ENV.to_h.transform_values { |value| value.dup.force_encoding('UTF-8').scrub }
+      write(event: 'variables', values: values) unless @reported == [Process.pid, values]
+      @reported = [Process.pid, values]
     end
 
     # Takes the name of a class or a module, and yields it once its definition begins.
@@ -72,7 +91,8 @@ module FtestHarvest
     def dispatch(name, request, response)
       return super if request.env['ftest.is_recording']
 
-      FtestHarvest.advise_against_sqlite
+      FtestHarvest.report_sqlite
+      FtestHarvest.report_variables
       id = FtestHarvest.next_id
       body = request.raw_post.to_s
       FtestHarvest.write(

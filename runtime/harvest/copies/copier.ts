@@ -8,9 +8,14 @@ export type TextQuery = (sql: string) => Promise<readonly string[]>;
 export interface Copier {
   /** @param query Runs on the test's own connection, which also sees what its transaction has not committed. */
   read(url: string, query?: TextQuery): Promise<DatabaseCopy>;
+  /** Present if the database has SQL. */
+  tableNames?(url: string): Promise<readonly string[]>;
   /** Replaces the rows of the tables that both the copy and the server have, except for migrations and workers' registrations. */
   load(url: string, copy: DatabaseCopy, signal: AbortSignal): Promise<void>;
 }
+
+/** A copy that does not belong to the server. The message is a clause without any value of the copy. */
+export class ForeignCopy extends Error {}
 
 /** One more row than the limit shows that a table is too large. */
 export const rowsReadMax = harvestLimits.rowsOfTable + 1;

@@ -7,20 +7,20 @@ import { keyLogPrefix, ownStatementTag } from '../../../harness/races/own-statem
 import { type MysqlClient, usingMysql } from '../../../harness/sql/mysql-client.ts';
 import { quotedName } from '../../../harness/sql/mysql-syntax.ts';
 import { type Copier, isKeptByServer, rowsReadMax, type TextQuery } from './copier.ts';
+import { fitted, isBinaryInMysql, toMysql } from './sqlite.ts';
 
 interface Column {
   readonly table: string;
   readonly name: string;
+  readonly type: string;
   readonly isBinary: boolean;
 }
 
-const columnsQuery = `SELECT CONCAT_WS(',', HEX(c.table_name), HEX(column_name), data_type)
+const columnsQuery = `SELECT CONCAT_WS(',', HEX(c.table_name), HEX(column_name), HEX(column_type))
   FROM information_schema.columns c JOIN information_schema.tables t ON t.table_name = c.table_name
   WHERE c.table_schema = DATABASE() AND t.table_schema = DATABASE() AND table_type = 'BASE TABLE'
     AND extra NOT LIKE '%VIRTUAL%' AND extra NOT LIKE '%STORED%'
   ORDER BY c.table_name, ordinal_position`;
-
-const binaryType = /binary|blob|^bit$|geom|point|linestring|polygon/i;
 
 const nullMark = '-';
 
@@ -33,8 +33,8 @@ const queryOn =
 
 async function tablesOf(query: TextQuery): Promise<ReadonlyMap<string, readonly Column[]>> {
   const columns = (await query(columnsQuery)).map((line): Column => {
-    const [table = '', name = '', type = ''] = line.split(',');
-    return { table: textOfHex(table), name: textOfHex(name), isBinary: binaryType.test(type) };
+    const [table = '', name = '', type = ''] = line.split(',').map(textOfHex);
+    return { table, name, type, isBinary: isBinaryInMysql(type) };
   });
   return groupBy(columns, ({ table }) => table);
 }
@@ -89,10 +89,35 @@ function insertionOf({ name, columns, rows }: TableCopy, targets: readonly Colum
   return [`INSERT INTO ${quotedName(name)} (${shared.map((column) => quotedName(column.name))}) VALUES ${tuples}`];
 }
 
+/**
+ * Makes each table's next id the one that SQLite would choose, because a later request of the case may name it. If the application
+ * has an open transaction on a table, its counter stays, and is still beyond all ids.
+ */
+async function continueIds(query: TextQuery, lastIds: DatabaseCopy['sequences']): Promise<void> {
+  const counters = await query(`SET lock_wait_timeout = 1 /*!80003 , information_schema_stats_expiry = 0 */;
+    SELECT CONCAT_WS(',', HEX(table_name), auto_increment) FROM information_schema.tables
+    WHERE table_schema = DATABASE() AND auto_increment IS NOT NULL ORDER BY table_name`);
+  for (const [hex = '', counter = ''] of counters.map((line) => line.split(','))) {
+    const name = textOfHex(hex);
+    if (!Object.hasOwn(lastIds, name) || isKeptByServer(name)) continue;
+    const next = BigInt(lastIds[name]!) + 1n;
+    if (next === BigInt(counter)) continue;
+    await query(`ALTER TABLE ${quotedName(name)} AUTO_INCREMENT = ${next}`).catch((error) => {
+      if (error.code !== 'ER_LOCK_WAIT_TIMEOUT') throw error;
+    });
+  }
+}
+
 /** MySQL cannot turn triggers off. Their tables come first, so that the rows that they add elsewhere are replaced. */
-async function load(client: MysqlClient, { tables }: DatabaseCopy): Promise<void> {
+async function load(client: MysqlClient, copy: DatabaseCopy): Promise<void> {
   const query = queryOn(client);
   const targets = await tablesOf(query);
+  const schema = [...targets].map(([name, all]) => ({
+    name,
+    columns: all.map((each) => each.name),
+    types: all.map((each) => each.type),
+  }));
+  const { tables, sequences, origin } = copy.origin === 'sqlite' ? fitted(copy, schema, toMysql) : copy;
   const withTriggers = await query(
     `SELECT event_object_table FROM information_schema.triggers
     WHERE event_object_schema = DATABASE() AND trigger_name NOT LIKE '${keyLogPrefix}%'`,
@@ -102,11 +127,17 @@ async function load(client: MysqlClient, { tables }: DatabaseCopy): Promise<void
     .filter(({ name }) => targets.has(name) && !isKeptByServer(name))
     .sort((a, b) => hasTriggers(b) - hasTriggers(a))
     .flatMap((table) => [`DELETE FROM ${quotedName(table.name)}`, ...insertionOf(table, targets.get(table.name)!)]);
-  const settings = "SET foreign_key_checks = 0, sql_mode = 'NO_AUTO_VALUE_ON_ZERO'";
+  // Without strict mode, MySQL silently changes a value of SQLite that does not fit its column.
+  const settings =
+    origin === 'sqlite'
+      ? "SET foreign_key_checks = 0, sql_mode = 'NO_AUTO_VALUE_ON_ZERO,STRICT_ALL_TABLES', time_zone = '+00:00'"
+      : "SET foreign_key_checks = 0, sql_mode = 'NO_AUTO_VALUE_ON_ZERO'";
   await query([settings, 'BEGIN', ...replacements, 'COMMIT'].join(';\n'));
+  if (origin === 'sqlite') await continueIds(query, sequences);
 }
 
 export const mysqlCopier: Copier = {
   read: (url, query) => (query === undefined ? usingMysql(url, readCommitted) : read(query)),
+  tableNames: (url) => usingMysql(url, async (client) => [...(await tablesOf(queryOn(client))).keys()]),
   load: (url, copy, signal) => usingMysql(url, (client) => load(client, copy), signal),
 };

@@ -4,6 +4,7 @@ import type { DatabaseCopy, TableCopy } from '../../../harness/harvest/harvest.t
 import { ownStatementTag } from '../../../harness/races/own-statements.ts';
 import { type PostgresClient, usingPostgres } from '../../../harness/sql/postgres-client.ts';
 import { type Copier, isKeptByServer, rowsReadMax, type TextQuery } from './copier.ts';
+import { fitted, toPostgres } from './sqlite.ts';
 
 /** All names are quoted. */
 interface Table {
@@ -56,11 +57,14 @@ async function readCommitted(client: PostgresClient): Promise<DatabaseCopy> {
   return read(queryOn(client));
 }
 
+/** A cast would silently shorten a text that is too long for its column, which SQLite allows. */
+const withoutLength = (type: string): string => type.replace(/^character(?: varying)?\(\d+\)/, 'text');
+
 function insertionOf({ name, columns, rows }: TableCopy, target: Table, client: PostgresClient): readonly string[] {
   const shared = columns.filter((column) => target.columns.includes(column));
   if (rows.length === 0 || shared.length === 0) return [];
   const values = shared.map(
-    (column) => `(cells->>${columns.indexOf(column)})::${target.types[target.columns.indexOf(column)]}`,
+    (column) => `(cells->>${columns.indexOf(column)})::${withoutLength(target.types[target.columns.indexOf(column)]!)}`,
   );
   const source = `json_array_elements(${client.escapeLiteral(JSON.stringify(rows))}) AS cells`;
   return [`INSERT INTO ${name} (${shared}) OVERRIDING SYSTEM VALUE SELECT ${values} FROM ${source}`];
@@ -73,25 +77,48 @@ const awaitPause = `DO $$ BEGIN FOR attempt IN 1..50 LOOP
   PERFORM pg_sleep(0.01), pg_stat_clear_snapshot();
 END LOOP; END $$`;
 
+/**
+ * Makes each table's next id the one that SQLite would choose, because a later request of the case may name it. A sequence that
+ * belongs to no column may serve any table, so it continues after the largest id of all.
+ *
+ * @param lastIds A literal with a JSON object.
+ */
+const continueIds = (lastIds: string): string => `WITH ids AS (
+    SELECT to_regclass(key)::oid AS owner, value::numeric AS id FROM json_each_text(${lastIds})
+  ), links AS (
+    SELECT objid AS seqrelid, refobjid AS owner FROM pg_depend
+    WHERE classid = 'pg_class'::regclass AND deptype IN ('a', 'i', 'e')
+    UNION SELECT refobjid, adrelid FROM pg_depend JOIN pg_attrdef ON pg_attrdef.oid = objid
+    WHERE classid = 'pg_attrdef'::regclass
+  )
+  SELECT setval(seqrelid, least(seqmax, greatest(seqstart, coalesce(max(id), (SELECT max(id) FROM ids)) + 1))::int8, false)
+  FROM pg_sequence LEFT JOIN links USING (seqrelid) LEFT JOIN ids USING (owner) WHERE seqincrement > 0
+  GROUP BY seqrelid, seqstart, seqmax HAVING count(id) > 0 OR count(owner) = 0`;
+
 /** The role `replica` turns off triggers and foreign keys, so the order of the tables does not matter. */
-async function load(client: PostgresClient, { tables, sequences }: DatabaseCopy): Promise<void> {
+async function load(client: PostgresClient, copy: DatabaseCopy): Promise<void> {
   await queryOn(client)(awaitPause);
   const targets = new Map((await tablesOf(queryOn(client))).map((table) => [table.name, table]));
+  const { tables, sequences } = copy.origin === 'sqlite' ? fitted(copy, [...targets.values()], toPostgres) : copy;
   const replacements = tables.flatMap((table) => {
     const target = targets.get(table.name);
     if (target === undefined || isKeptByServer(table.name)) return [];
     return [...(target.hasPages ? [`DELETE FROM ONLY ${table.name}`] : []), ...insertionOf(table, target, client)];
   });
   const lastValues = Object.fromEntries(Object.entries(sequences).filter(([name]) => !isKeptByServer(name)));
+  const literal = client.escapeLiteral(JSON.stringify(lastValues));
   const statements = [
     `/* ${ownStatementTag} */ SET session_replication_role = replica`,
     ...replacements,
-    `SELECT setval(to_regclass(key), value::int8) FROM json_each_text(${client.escapeLiteral(JSON.stringify(lastValues))})`,
+    copy.origin === 'sqlite'
+      ? continueIds(literal)
+      : `SELECT setval(to_regclass(key), value::int8) FROM json_each_text(${literal})`,
   ];
   await client.query(statements.join(';\n'));
 }
 
 export const postgresCopier: Copier = {
   read: (url, query) => (query === undefined ? usingPostgres(url, readCommitted) : read(query)),
+  tableNames: (url) => usingPostgres(url, async (client) => (await tablesOf(queryOn(client))).map(({ name }) => name)),
   load: (url, copy, signal) => usingPostgres(url, (client) => load(client, copy), signal),
 };

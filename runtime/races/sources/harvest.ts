@@ -9,6 +9,7 @@ import { hasWorkerRole } from '../../../harness/harvest/workers.ts';
 import type { RecordedRequest } from '../../../harness/races/trial.ts';
 import { protocolOfUrl } from '../../../harness/systems/databases.ts';
 import { contextHeader } from '../../harvest/adapter-files.ts';
+import { ForeignCopy } from '../../harvest/copies/copier.ts';
 import { copiers } from '../../harvest/copies/copiers.ts';
 import { keyOfContext, readCaseData, readHarvest } from '../../harvest/stored-harvest.ts';
 import type { Sender, SenderSetting } from './sender.ts';
@@ -47,6 +48,7 @@ function send(url: string, { method, path, headers, body, context }: HarvestedRe
 
 /** Returns a clause. A database's message may quote a value, so only its code and the names of its place are used. */
 function describeSetUpError(error: unknown): string {
+  if (error instanceof ForeignCopy) return error.message;
   const { code, table, column } = error as Partial<Record<'code' | 'table' | 'column', string>>;
   const place = table === undefined ? '' : ` in ${[table, column].filter(Boolean).join('.')}`;
   return `its case could not be set up: error ${code ?? 'without a code'}${place}`;

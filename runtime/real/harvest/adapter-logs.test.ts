@@ -16,6 +16,8 @@ test('reads each event once, and only when its line is complete', () => {
 test.each([
   ['{"version":2,"event":"begin"}', 'unsupported'],
   ['{"version":1,"event":"begin","id":1,"method":"GET","path":"/","headers":{}}', 'invalid-value'],
+  ['{"version":1,"event":"end","id":1,"status":200,"sqlite":[{"statements":[],"data":null}]}', 'invalid-value'],
+  ['{"version":1,"event":"variables","values":{"A":1}}', 'invalid-value'],
   ['null', 'invalid-value'],
   ['Warning: text', 'invalid-value'],
 ])('refuses %s', (line, code) => {

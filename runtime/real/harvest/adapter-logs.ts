@@ -2,7 +2,7 @@
 
 import { closeSync, fstatSync, openSync, readdirSync, readSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RequestContext } from '../../../harness/harvest/harvest.ts';
+import { type DatabaseCopy, type Omission, omissions, type RequestContext } from '../../../harness/harvest/harvest.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { truncate } from '../../../history/display.ts';
@@ -20,6 +20,14 @@ export interface BeginEvent {
   readonly mocks?: readonly string[];
 }
 
+/** A request's use of one SQLite database. */
+export interface SqliteUse {
+  /** They include their values. */
+  readonly statements: readonly string[];
+  /** The rows before its first write. */
+  readonly data?: DatabaseCopy | Omission;
+}
+
 export interface EndEvent {
   readonly event: 'end';
   readonly id: number;
@@ -27,6 +35,21 @@ export interface EndEvent {
   readonly route?: string | null;
   /** The request's body in Base64. */
   readonly body?: string;
+  /** Further fields of the request's context. */
+  readonly context?: RequestContext;
+  readonly sqlite?: readonly SqliteUse[];
+}
+
+/** The environment of the process during its next requests. */
+export interface VariablesEvent {
+  readonly event: 'variables';
+  readonly values: Readonly<Record<string, string>>;
+}
+
+interface SqliteEvent {
+  readonly event: 'sqlite';
+  /** The line that opens SQLite, or loads its driver. */
+  readonly place: string;
 }
 
 /** Says why the suite's requests may be of no use, and what to change. */
@@ -35,11 +58,28 @@ interface AdviceEvent {
   readonly text: string;
 }
 
-export type AdapterEvent = BeginEvent | EndEvent | AdviceEvent;
+export type AdapterEvent = BeginEvent | EndEvent | VariablesEvent | SqliteEvent | AdviceEvent;
 
 const isText = (value: unknown): boolean => typeof value === 'string';
-const isListOf = (value: unknown, isItem: (item: unknown) => boolean): boolean =>
+const isListOf = <Item>(value: readonly Item[], isItem: (item: Item) => boolean): boolean =>
   Array.isArray(value) && value.every(isItem);
+
+const isRecordOf = (value: unknown, isItem: (item: unknown) => boolean): boolean =>
+  typeof value === 'object' && value !== null && Object.values(value).every(isItem);
+
+const isCopy = (copy: DatabaseCopy): boolean =>
+  isRecordOf(copy?.sequences, (id) => /^\d+$/.test(String(id))) &&
+  isListOf(
+    copy.tables,
+    (table) =>
+      isText(table?.name) &&
+      isListOf(table.columns, isText) &&
+      isListOf(table.rows, (row) => isListOf(row, (cell) => isText(cell ?? '')) && row.length === table.columns.length),
+  );
+
+const isSqliteUse = (use: SqliteUse): boolean =>
+  isListOf(use?.statements, isText) &&
+  (use.data === undefined || (typeof use.data === 'string' ? Object.hasOwn(omissions, use.data) : isCopy(use.data)));
 
 function isEvent(value: AdapterEvent): boolean {
   switch (value.event) {
@@ -51,7 +91,15 @@ function isEvent(value: AdapterEvent): boolean {
         isListOf(value.headers, (header) => isListOf(header, isText))
       );
     case 'end':
-      return [value.id, value.status].every(Number.isInteger) && [value.route ?? '', value.body ?? ''].every(isText);
+      return (
+        [value.id, value.status].every(Number.isInteger) &&
+        [value.route ?? '', value.body ?? ''].every(isText) &&
+        isListOf(value.sqlite ?? [], isSqliteUse)
+      );
+    case 'variables':
+      return isRecordOf(value.values, isText);
+    case 'sqlite':
+      return isText(value.place);
     default:
       return value.event === 'advice' && isText(value.text);
   }

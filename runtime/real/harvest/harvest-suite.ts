@@ -9,6 +9,7 @@ import { displayList, displayText } from '../../../history/display.ts';
 import { adapterFiles, recordingVariables } from '../../harvest/adapter-files.ts';
 import { servedFilesMax } from '../../harvest/generated-files.ts';
 import type { HarvestOutputs, NewHarvest } from '../../harvest/stored-harvest.ts';
+import { chooseVariables } from '../../harvest/suite-variables.ts';
 import { Reaper } from '../../os/reaper.ts';
 import { AdapterLogs } from './adapter-logs.ts';
 import { DatabaseListeners } from './database-listeners.ts';
@@ -17,6 +18,7 @@ import { type EndedSuite, withIsolation } from './isolation/isolation.ts';
 import { migratedTemplate } from './logins/postgres-admitter.ts';
 import { withTlsVariables } from './logins/tls.ts';
 import { RequestCollector } from './request-collector.ts';
+import { schemasOf } from './sqlite-requests.ts';
 import { type DatabasesSetting, type TemporaryDatabase, withTemporaryDatabases } from './temporary-databases.ts';
 
 export interface HarvestSetting extends Omit<DatabasesSetting, 'folder' | 'reaper' | 'isolation'> {
@@ -32,6 +34,8 @@ export interface HarvestedSuite extends EndedSuite {
   readonly harvest: NewHarvest;
   /** The adapters' reasons why the suite may be of no use. */
   readonly advice: readonly string[];
+  /** The lines that open SQLite. */
+  readonly sqlitePlaces: readonly string[];
 }
 
 const progressEveryMs = 15_000;
@@ -99,7 +103,7 @@ async function runSuite(
   await mkdir(logs, { mode: 0o700 });
   const failed = new AbortController();
   const givenUp = new AbortController();
-  const collector = new RequestCollector(new AdapterLogs(logs), databases, setting.tests);
+  const collector = new RequestCollector(new AdapterLogs(logs), databases, await schemasOf(databases), setting.tests);
   const idle = setTimeout(() => {
     setting.announce(
       `the command has printed nothing and sent no statement for ${idleMsMax / 1000} s, so ftest ends it`,
@@ -120,11 +124,14 @@ async function runSuite(
   };
   let adviceShown = 0;
   const timer = setInterval(() => {
+    const { requestCount } = collector;
     try {
       collector.catchUp();
     } catch (error) {
       failed.abort(error);
     }
+    // A suite that uses SQLite sends no statement to ftest.
+    if (collector.requestCount > requestCount) idle.refresh();
     setting.onProgress(collector.requestCount, collector.chooser.routeCount);
     for (const text of [...collector.advice].slice(adviceShown)) setting.announce(displayText(maskCredentials(text)));
     adviceShown = collector.advice.size;
@@ -140,8 +147,18 @@ async function runSuite(
       replacementOf: (path) => listeners.replacementOf(path),
     });
     await collector.finish();
-    const harvest = { endedAtMs: Date.now(), requests: collector.requestCount, ...collector.chooser.conclude() };
-    return { ...ended, harvest: { ...harvest, outputs: outputsOf(setting, databases) }, advice: [...collector.advice] };
+    const harvest = {
+      endedAtMs: Date.now(),
+      requests: collector.requestCount,
+      usesSqlite: collector.usesSqlite,
+      variables: chooseVariables(
+        collector.variables.setBySuite({ ...listeners.defaults, ...given }),
+        setting.variables,
+      ),
+      ...collector.chooser.conclude(),
+      outputs: outputsOf(setting, databases),
+    };
+    return { ...ended, harvest, advice: [...collector.advice], sqlitePlaces: [...collector.sqlitePlaces] };
   } finally {
     clearInterval(timer);
     clearTimeout(idle);

@@ -1,4 +1,5 @@
-/** Runs the adapter for Node.js under real test runners. FTEST_RUNNERS is a node_modules folder with jest, mocha, and fastify. */
+/** Runs the adapter for Node.js under real test runners. FTEST_RUNNERS is a node_modules folder with jest, mocha, fastify, and NestJS. */
+import { symlinkSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
@@ -41,6 +42,7 @@ async function requestsOf(args, files, variables = {}) {
   await execa(process.execPath, args, { cwd, env, extendEnv: false });
   const requests = {};
   for (const [processId, event] of new AdapterLogs(logs).read()) {
+    if (event.id === undefined) continue;
     const key = `${processId} ${event.id}`;
     requests[key] = { ...requests[key], ...event };
   }
@@ -77,4 +79,57 @@ test.skipIf(!runners)("extends Mocha's timeout, and runs only the wanted tests",
   expect(await requestsOf([...mocha, '--timeout=1'], { 'a.test.js': suiteOf(50) }, variables)).toMatchObject([
     requestOf('orders inject'),
   ]);
+});
+
+const nestApplication = `
+const { Controller, HttpException, Module, Post, Req, UseGuards, mixin } = require('@nestjs/common');
+const Login = mixin(class Login {
+  canActivate(context) { throw new HttpException('refused', Number(context.getArgs()[0].query.status ?? 401)); }
+});
+class Orders { create({ user }) { return user.name + user.born.getUTCFullYear(); } }
+Req()(Orders.prototype, 'create', 0);
+Post()(Orders.prototype, 'create', Object.getOwnPropertyDescriptor(Orders.prototype, 'create'));
+Reflect.decorate([Controller(), UseGuards(Login)], Orders);
+class Shop {}
+Module({ controllers: [Orders] })(Shop);
+const clientOf = async (app) => ${required('supertest')}((await app.init()).getHttpServer());`;
+
+test.skipIf(!runners)(
+  "records Jest's variables and an overridden guard of NestJS, and restores that guard",
+  async () => {
+    const cwd = folderWith({
+      'package.json': '{ "jest": { "transform": {}, "testTimeout": 100000 } }',
+      'a.test.js': `${nestApplication}
+      process.env.SHOP = 'open';
+      it('orders', async () => {
+        const canActivate = jest.fn((context) => Boolean(context.getArgs()[0].user = { name: 'ann', born: new Date(0) }));
+        const builder = require('@nestjs/testing').Test.createTestingModule({ imports: [Shop] });
+        const shop = await builder.overrideGuard(Login).useValue({ canActivate }).compile();
+        await (await clientOf(shop.createNestApplication())).post('/').expect(201);
+      });`,
+      'server.js': `${nestApplication}
+      require('@nestjs/core').NestFactory.create(Shop, { logger: false }).then(clientOf).then(async (client) => {
+        const send = (path) => client.post(path).set('X-Ftest-Context', 'a');
+        console.log([(await send('/')).text, (await send('/?status=409')).status, (await client.post('/')).status].join());
+      });`,
+    });
+    symlinkSync(runners, `${cwd}/node_modules`);
+    const [logs, adapters] = [folderWith({}), pathOf('../../harvest/adapters')];
+    const run = (args, env) => execa(process.execPath, args, { cwd, env, extendEnv: false });
+    await run([...jest, '--runInBand'], { PATH: process.env.PATH, ...recordingVariables(adapters, logs, {}) });
+    const [{ values }, , { context }] = [...new AdapterLogs(logs).read()].map(([, event]) => event);
+    expect(values.SHOP).toBe('open');
+    const env = { FTEST_HARVEST_CONTEXTS: folderWith({ a: JSON.stringify(context) }) };
+    expect((await run(['--require', `${adapters}/nest.cjs`, 'server.js'], env)).stdout).toBe('ann1970,409,401');
+  },
+);
+
+test('names the line that loads a driver for SQLite', async () => {
+  const cwd = folderWith({
+    'db.js': "\nrequire('driver/node_sqlite3.node')",
+    'node_modules/driver/node_sqlite3.node': '',
+  });
+  const env = recordingVariables(pathOf('../../harvest/adapters'), cwd, {});
+  await execa(process.execPath, ['db.js'], { cwd, env, extendEnv: false, reject: false });
+  expect([...new AdapterLogs(cwd).read()][0][1].place).toMatch(/\/db\.js:2$/);
 });

@@ -14,8 +14,10 @@ import { lookupsOf } from '../../../harness/races/lookups.ts';
 import { requestNameOf } from '../../../harness/races/names.ts';
 import { isSqlProtocol } from '../../../harness/systems/databases.ts';
 import { copiers } from '../../harvest/copies/copiers.ts';
+import { VariableCounts } from '../../harvest/suite-variables.ts';
 import type { GatedRequest } from '../../holds/gates.ts';
-import type { AdapterLogs, BeginEvent, EndEvent } from './adapter-logs.ts';
+import type { AdapterLogs, BeginEvent, EndEvent, VariablesEvent } from './adapter-logs.ts';
+import { type SqlSchema, sqliteRequestOf } from './sqlite-requests.ts';
 import type { SuiteConnection } from './suite-connection.ts';
 import type { TemporaryDatabase } from './temporary-databases.ts';
 
@@ -44,7 +46,14 @@ const transportHeader = /^(?:connection|keep-alive|transfer-encoding|content-len
 export class RequestCollector {
   readonly chooser = new CaseChooser();
   readonly advice = new Set<string>();
+  readonly sqlitePlaces = new Set<string>();
+  /** The variables of the writing requests. */
+  readonly variables = new VariableCounts();
   requestCount = 0;
+  usesSqlite = false;
+  #usesSqlServer = false;
+  readonly #schemas: readonly SqlSchema[];
+  readonly #environments = new Map<number, VariablesEvent['values']>();
   readonly #logs: AdapterLogs;
   readonly #databases: readonly TemporaryDatabase[];
   /** The only tests whose requests are kept. Default: all. */
@@ -53,9 +62,16 @@ export class RequestCollector {
   /** The connection that was used last comes last. */
   readonly #recent = new Set<SuiteConnection>();
   readonly #reader = new AccessReader();
-  readonly #concluding = new Set<Promise<void>>();
+  /** Resolves once the chooser has got the requests that have ended, in their order. */
+  #concluded = Promise.resolve();
 
-  constructor(logs: AdapterLogs, databases: readonly TemporaryDatabase[], tests?: readonly string[]) {
+  constructor(
+    logs: AdapterLogs,
+    databases: readonly TemporaryDatabase[],
+    schemas: readonly SqlSchema[],
+    tests?: readonly string[],
+  ) {
+    this.#schemas = schemas;
     this.#tests = tests;
     this.#logs = logs;
     this.#databases = databases;
@@ -64,6 +80,11 @@ export class RequestCollector {
   /** Resolves once the statement may pass. */
   async noteStatement(connection: SuiteConnection, statement: GatedRequest): Promise<void> {
     this.catchUp();
+    // A request that has written to SQLite gets its copy of the other databases after its end.
+    await Promise.all([this.usesSqlite && this.#concluded, this.#attribute(connection, statement)]);
+  }
+
+  async #attribute(connection: SuiteConnection, statement: GatedRequest): Promise<void> {
     this.#recent.delete(connection);
     this.#recent.add(connection);
     if (this.#recent.size > recentConnectionsMax) this.#recent.delete([...this.#recent][0]!);
@@ -73,6 +94,7 @@ export class RequestCollector {
     const { name, protocol } = connection.database;
     // Each statement is read alone, because the test's transaction is not that of the request.
     const access = { ...this.#reader.readAlone(name, statement), decoded: statement.decoded };
+    this.#usesSqlServer ||= isSqlProtocol(protocol);
     const requests = [...open.values()];
     for (const request of isSqlProtocol(protocol) ? requests : []) request.accesses.push(access);
     if (access.writes.length === 0) return;
@@ -86,7 +108,7 @@ export class RequestCollector {
   /** Reads the remaining events. */
   async finish(): Promise<void> {
     this.catchUp();
-    await Promise.all(this.#concluding);
+    await this.#concluded;
   }
 
   /** Reads the events so far. */
@@ -94,6 +116,8 @@ export class RequestCollector {
     for (const [processId, event] of this.#logs.read()) {
       const requests = getOrInsert(this.#processes, processId, (): OpenRequests => new Map());
       if (event.event === 'advice') this.advice.add(event.text);
+      else if (event.event === 'sqlite') this.sqlitePlaces.add(event.place);
+      else if (event.event === 'variables') this.#environments.set(processId, event.values);
       else if (event.event === 'end') this.#end(event, processId, requests);
       else if (this.#tests?.includes(event.test ?? '') ?? true) this.#begin(event, requests);
     }
@@ -110,14 +134,27 @@ export class RequestCollector {
   #end(end: EndEvent, processId: number, requests: OpenRequests): void {
     const request = requests.get(end.id);
     requests.delete(end.id);
-    if (request !== undefined && tablesWritten(request.accesses).every(isOfSessions)) this.#noteReader(request, end);
     if (request === undefined) return;
-    // A request without a write also waits, so that the chooser gets all in their order.
-    const concluded = Promise.resolve(request.copied).then(() => {
-      this.#conclude(request, end, processId);
-      this.#concluding.delete(concluded);
+    this.#addSqlite(request, end, processId);
+    if (tablesWritten(request.accesses).every(isOfSessions)) this.#noteReader(request, end);
+    if (request.copied !== undefined) this.variables.add(this.#environments.get(processId) ?? {});
+    this.#concluded = Promise.all([this.#concluded, request.copied]).then(() =>
+      this.#conclude(request, end, processId),
+    );
+  }
+
+  #addSqlite(request: OpenRequest, { sqlite = [] }: EndEvent, processId: number): void {
+    const found = sqliteRequestOf(sqlite, this.#schemas, this.#usesSqlServer);
+    request.accesses.push(...(found?.accesses ?? []));
+    if (found?.data === undefined) return;
+    const { database, data } = found;
+    this.usesSqlite = true;
+    const others = this.#databases.filter(({ name }) => name !== database);
+    const copied = request.copied ?? this.#concluded.then(() => this.#copyData(request, processId, others));
+    request.copied = copied.then(() => {
+      if (typeof request.data === 'object')
+        request.data = typeof data === 'string' ? data : { ...request.data, [database]: data };
     });
-    this.#concluding.add(concluded);
   }
 
   #noteReader({ begin, accesses }: OpenRequest, end: EndEvent): void {
@@ -129,8 +166,8 @@ export class RequestCollector {
       this.chooser.addReader(route, { request, reads, lookups: lookupsOf(request, accesses) });
   }
 
-  async #copyData(request: OpenRequest, processId: number): Promise<void> {
-    const copies = this.#databases.map(async ({ name, protocol, url }) => {
+  async #copyData(request: OpenRequest, processId: number, databases = this.#databases): Promise<void> {
+    const copies = databases.map(async ({ name, protocol, url }) => {
       const connection = [...this.#recent].findLast((each) => each.database.name === name && each.belongsTo(processId));
       const { read } = copiers[protocol];
       return [name, await (connection?.lend((query) => read(connection.url, query)) ?? read(url))] as const;
@@ -141,7 +178,8 @@ export class RequestCollector {
   }
 
   #conclude({ begin, accesses, copied, data = 'unreadable' }: OpenRequest, end: EndEvent, processId: number): void {
-    const { test, context = {}, mocks = [] } = begin;
+    const { test, mocks = [] } = begin;
+    const context = { ...begin.context, ...end.context };
     const message = messageOf(begin, end);
     const route = routeOf(message, end.route);
     const writes = tablesWritten(accesses);

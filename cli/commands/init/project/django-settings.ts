@@ -16,7 +16,7 @@ export function serverSettingsOf(files: ProjectFiles): string | undefined {
   return path && moduleOf(path);
 }
 
-/** Returns the settings for tests, unless they select SQLite, which cannot be harvested. */
+/** Returns the settings for tests, unless they select SQLite, which the server must not use. */
 export function testSettingsOf(files: ProjectFiles, manage: string): string | undefined {
   const path = fileNamed(files, 'tests?', 'testing');
   return path === undefined || posix.dirname(manage) !== '.' || /sqlite/i.test(files.text(path))

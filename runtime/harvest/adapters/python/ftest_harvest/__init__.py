@@ -12,7 +12,9 @@ from . import protocol  # noqa: F401
 PATCHES = {
     "FTEST_HARVEST_LOGS": {
         "django.core.handlers.base": "for_django.record",
+        "fastapi.dependencies.utils": "for_fastapi.record",
         "flask.app": "for_flask.record",
+        "sqlite3.dbapi2": "for_sqlite.record",
         "starlette.applications": "for_starlette.record",
         "unittest.case": "for_unittest.record",
         "unittest.mock": "for_mock.record",
@@ -27,6 +29,7 @@ PATCHES = {
     },
     "FTEST_HARVEST_CONTEXTS": {
         "django.core.handlers.base": "for_django.replay",
+        "fastapi.dependencies.utils": "for_fastapi.replay",
         "flask.app": "for_flask.replay",
     },
     "FTEST_STACK_TAGS": {

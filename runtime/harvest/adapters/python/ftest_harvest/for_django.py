@@ -72,13 +72,6 @@ def _context_of(request):
 
 
 def _begin(_handler, request):
-    from django.conf import settings
-
-    if "sqlite" in settings.DATABASES.get("default", {}).get("ENGINE", ""):
-        protocol.advise(
-            f"The suite uses SQLite. See how the module {settings.SETTINGS_MODULE or 'of its settings'} chooses"
-            " DATABASES['default'], and set that variable in the target, or change the module."
-        )
     body = request._stream.read()
     request._stream = io.BytesIO(body)
     headers = {"Host": request.META.get("SERVER_NAME"), **request.headers}

@@ -45,8 +45,6 @@ def record(module):
     original = module.Flask.wsgi_app
 
     def wsgi_app(self, environ, start_response):
-        if str(self.config.get("SQLALCHEMY_DATABASE_URI")).startswith("sqlite"):
-            protocol.advise("The suite uses SQLite. Make its SQLALCHEMY_DATABASE_URI use the variable DATABASE_URL.")
         body = b""
         if environ.get("CONTENT_LENGTH"):
             body = environ["wsgi.input"].read(int(environ["CONTENT_LENGTH"]))

@@ -21,6 +21,8 @@ def record(module):
         ]
         request_id = protocol.begin(scope["method"], _path_of(scope), headers, more_mocks=overrides)
         pieces, statuses = [], [500]
+        # for_fastapi.py adds the values of the overrides.
+        context = scope["ftest.context"] = {}
 
         async def receive_and_keep():
             message = await receive()
@@ -38,6 +40,6 @@ def record(module):
             route = scope.get("route")
             # The pattern may lack the prefixes of its routers, so the name tells equal patterns apart.
             pattern = route and f"{getattr(route, 'path', '')}#{getattr(route, 'name', '')}"
-            protocol.end(request_id, statuses[-1], pattern, b"".join(pieces))
+            protocol.end(request_id, statuses[-1], pattern, b"".join(pieces), context)
 
     module.Starlette.__call__ = call

@@ -14,18 +14,22 @@ _HAS_WORKERS = "FTEST_HARVEST_WORKERS" in os.environ
 WANTED_TESTS = json.loads(os.environ.get("FTEST_HARVEST_TESTS", "[]"))
 
 # A setting with the address of one of the suite's databases would be wrong in a server.
-_ADDRESS = re.compile(r"\b(postgres|mysql|mariadb|redis|valkey)[\w+]*://|127\.0\.0\.1")
+_ADDRESS = re.compile(r"\b(postgres|mysql|mariadb|redis|valkey|sqlite)[\w+]*://|127\.0\.0\.1")
 _OF_CLIENTS = ("ALLOWED_HOSTS", "CSRF_TRUSTED_ORIGINS", "INTERNAL_IPS")
 
 # These settings of a suite could keep a server's tasks from reaching its workers.
 _OF_QUEUES = re.compile(r"^(CELERY|DRAMATIQ|HUEY|RQ)(_|$)|^(Q_CLUSTER|TASKS)$|ALWAYS_EAGER")
 
 _ids = itertools.count(1)
-_advice = set()
+_sqlite_places = set()
+_reported_variables = {}
 
 # The adapters for unittest keep these up to date.
 running = {"test": None}
 mocks = {}
+
+# For each request in progress, its use of each SQLite database.
+sqlite_uses = {}
 
 
 def _write(event):
@@ -37,9 +41,19 @@ def _write(event):
         os.close(descriptor)
 
 
+def _report_variables():
+    variables = {name: value for name, value in os.environ.items() if name != "PYTEST_CURRENT_TEST"}
+    # A forked process has its own file.
+    if _reported_variables.get(os.getpid()) != variables:
+        _reported_variables[os.getpid()] = variables
+        _write({"event": "variables", "values": variables})
+
+
 def begin(method, path, headers, context=None, more_mocks=()):
     """Returns the request's id."""
     request_id = next(_ids)
+    sqlite_uses[request_id] = {}
+    _report_variables()
     test = os.environ.get("PYTEST_CURRENT_TEST", "").rsplit(" ", 1)[0] or running["test"]
     _write(
         {
@@ -56,16 +70,24 @@ def begin(method, path, headers, context=None, more_mocks=()):
     return request_id
 
 
-def end(request_id, status, route, body):
+def end(request_id, status, route, body, context=None):
     _write(
-        {"event": "end", "id": request_id, "status": status, "route": route, "body": base64.b64encode(body).decode()}
+        {
+            "event": "end",
+            "id": request_id,
+            "status": status,
+            "route": route,
+            "body": base64.b64encode(body).decode(),
+            "context": context or {},
+            "sqlite": list(sqlite_uses.pop(request_id).values()),
+        }
     )
 
 
-def advise(text):
-    if text not in _advice:
-        _advice.add(text)
-        _write({"event": "advice", "text": text})
+def note_sqlite(place):
+    if place not in _sqlite_places:
+        _sqlite_places.add(place)
+        _write({"event": "sqlite", "place": place})
 
 
 def context_named(key):

@@ -35,6 +35,12 @@ def _is_notable(file):
     return file.startswith("/") and not file.startswith((OWN_FOLDER, sysconfig.get_path("stdlib")))
 
 
+def calling_line():
+    """Returns the innermost line of the project that is running, or None."""
+    own = (frame for frame in _frames() if _is_notable(frame[0]) and not LIBRARY.search(frame[0]))
+    return next((f"{file}:{line}" for file, line, *_ in own), None)
+
+
 def _tagged(sql):
     if not isinstance(sql, str) or not os.access(SWITCH, os.F_OK):
         return sql

@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+import { chooseVariables, VariableCounts } from './suite-variables.ts';
+
+test("keeps the values of most requests, but not those of the user's shell", () => {
+  const counts = new VariableCounts();
+  for (const more of [{}, {}, { LIMIT: '1', OF_ONE_TEST: '1' }]) counts.add({ LIMIT: '5', OF_SHELL: 'a', ...more });
+  expect(counts.setBySuite({ OF_SHELL: 'a' })).toEqual({ LIMIT: '5' });
+});
+
+test("takes only the application's variables that the target does not set", () => {
+  const taken = { JWT_SECRET: 'test', API_PREFIX: '/api' };
+  const withheld = {
+    CELERY_EAGER: '1',
+    DB_NAME: 'a',
+    ENVIRONMENT: 'test',
+    PORT: '1',
+    STORE: 'sqlite://',
+    TESTING: '1',
+  };
+  const ofSuite = { ...taken, ...withheld, LIMIT: '5', PATH: '/bin', JEST_WORKER_ID: '1' };
+  expect(chooseVariables(ofSuite, { LIMIT: '9', FTEST_HARVEST_WORKERS: '1' })).toEqual({
+    taken,
+    overruled: ['LIMIT'],
+    withheld: Object.keys(withheld),
+  });
+});

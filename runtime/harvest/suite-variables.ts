@@ -1,0 +1,77 @@
+/** Chooses the variables of a suite's process that the server gets too. */
+
+import { tmpdir } from 'node:os';
+import type { SuiteVariables } from '../../harness/harvest/harvest.ts';
+
+type Variables = Readonly<Record<string, string>>;
+
+const valueLengthMax = 2 ** 14;
+
+/** The names and prefixes that shells, interpreters, package managers, and test runners reserve. */
+const ofTools = new RegExp(
+  `^(?:${[
+    '_.*|(?:OLD)?PWD|SHLVL|(?:MAN)?PATH|HOME|TMPDIR|TZ|LANG|TERM|COLUMNS|LINES|EDITOR|(?:FORCE_|NO_)?COLOR|FORCE_TTY|MAKE[A-Z]+|MFLAGS',
+    '(?:FTEST|LC|LD|SSL_CERT|OPENSSL)_.*',
+    'PYTHON.*|VIRTUAL_ENV.*|(?:UV|PIP|PIPENV|POETRY|PYENV|CONDA|TOX|PYTEST|COVERAGE|COV_CORE)(?:_.*)?',
+    '(?:INIT|PROJECT)_CWD|(?:NODE|npm|pnpm|PNPM|YARN|BERRY|COREPACK|TS_NODE|TS_JEST|TSX|JEST|VITEST|TINYPOOL|MOCHA|NYC)(?:_.*)?',
+    'RUBY.*|(?:BUNDLER?|GEM|RBENV)_.*',
+  ].join('|')})$`,
+);
+
+/** Vitest copies these from `import.meta.env`. */
+const ofVite = /^(?:TEST|MODE|DEV|PROD|SSR|BASE_URL)$/;
+
+const locatesDatabase = (name: string, value: string): boolean =>
+  /^PG[A-Z]+$|(?:^|_)(?:DB|DATABASE|PG|POSTGRES|\w*SQL\w*|MARIADB|REDIS|VALKEY)(?:_|$)/i.test(name) ||
+  /\b(?:postgres|mysql|mariadb|redis|valkey)[\w+]*:\/\/|\bdbname=|sqlite|:memory:/i.test(value);
+
+const locatesSuite = (name: string, value: string): boolean =>
+  /(?:^|_)PORT$/.test(name) ||
+  /^(?:localhost|127\.0\.0\.1|::1)(?::\d+)?$/.test(value) ||
+  (value.startsWith(`${tmpdir()}/`) && !value.startsWith(`${process.cwd()}/`));
+
+/** A test mode may select another database or transaction mode, or keep the server from listening. */
+const selectsMode = (name: string, value: string): boolean =>
+  /^(?:(?:RAILS|RACK|APP)_ENV|DJANGO_(?:SETTINGS_MODULE|CONFIGURATION))$|(?:^|_)TEST(?:ING|_MODE)?$/.test(name) ||
+  (/(?:^|_)(?:ENV|ENVIRONMENT|MODE|STAGE|PROFILE|CONFIG|SETTINGS)(?:_|$)/.test(name) && /test/i.test(value));
+
+const configuresQueue = (name: string): boolean =>
+  /^(?:CELERY|DRAMATIQ|HUEY|RQ)_|ALWAYS_EAGER|QUEUE_ADAPTER/.test(name);
+
+/** Counts the requests that have had each value of each variable. */
+export class VariableCounts {
+  readonly #counts = new Map<string, number>();
+  #requests = 0;
+
+  add(variables: Variables): void {
+    this.#requests++;
+    for (const entry of Object.entries(variables).map((each) => JSON.stringify(each)))
+      this.#counts.set(entry, (this.#counts.get(entry) ?? 0) + 1);
+  }
+
+  /** Returns the values that most requests have had, except those that the command was given. One server replays all tests. */
+  setBySuite(given: Readonly<Record<string, string | undefined>>): Variables {
+    const usual = [...this.#counts].filter(([, count]) => count > this.#requests / 2);
+    return Object.fromEntries(
+      usual.map(([entry]) => JSON.parse(entry)).filter(([name, value]) => given[name] !== value),
+    );
+  }
+}
+
+/** @param ofSuite The variables that the suite has set itself. */
+export function chooseVariables(ofSuite: Variables, ofTarget: Variables): SuiteVariables {
+  const hasWorkers = 'FTEST_HARVEST_WORKERS' in ofTarget;
+  const names = Object.keys(ofSuite)
+    .filter((name) => /^[a-z]\w*$/i.test(name) && !ofTools.test(name) && !('VITEST' in ofSuite && ofVite.test(name)))
+    .sort();
+  const overruled = names.filter((name) => Object.hasOwn(ofTarget, name));
+  const others = names.filter((name) => !overruled.includes(name));
+  const withheld = others.filter(
+    (name) =>
+      ofSuite[name]!.length > valueLengthMax ||
+      (hasWorkers && configuresQueue(name)) ||
+      [locatesDatabase, locatesSuite, selectsMode].some((applies) => applies(name, ofSuite[name]!)),
+  );
+  const taken = others.filter((name) => !withheld.includes(name)).map((name) => [name, ofSuite[name]!]);
+  return { taken: Object.fromEntries(taken), overruled, withheld };
+}
