@@ -187,3 +187,21 @@ describe('a system that boots quickly', () => {
     );
   });
 });
+
+describe('episodes leave enough time', () => {
+  const space = { without: [], operations: ['compact'], replicas: ['n1'] };
+
+  test("for long runs of a single server's default workload", () => {
+    const workloads = ['register', 'set', 'counter', 'bank', 'queue', 'lock'];
+    const server = { ...space, sizes: [1], workloads, services: workloads.map((name) => [name]) };
+    const runs = search(systems['slow starts'], { rounds: 8, given: { nodes: 1 }, space: server });
+    const isLong = ({ spec }) => spec.schedule === undefined && (spec.rate * spec.timeLimitMs) / 1000 > 1000;
+    expect(runs.filter(isLong).filter(({ spec }) => spec.workload === 'register').length).toBeGreaterThan(4);
+  });
+
+  test("for the last situations of a cluster's first series", () => {
+    const cluster = { ...space, replicas: ['n1', 'n2', 'n3'], isReplicated: true };
+    const runs = search(systems['slow starts'], { rounds: 10, space: cluster });
+    expect(runs.filter(({ situation }) => situation === 'overlapping outages').length).toBeGreaterThanOrEqual(3);
+  });
+});

@@ -10,8 +10,8 @@ import { exceedsTolerance, spaceOfTurn } from '../space/tolerant-workloads.ts';
 import type { ProgramContext } from './context.ts';
 import type { Mutator } from './mutator.ts';
 
-/** The factor by which a growing preset gets longer in each rotation, and its limit. */
-const growth = { perRotation: 4, max: 16 };
+/** The factor by which a growing preset gets longer in each rotation, its limit, and the factor of its weight once it has grown. */
+const growth = { perRotation: 4, max: 16, ofWeight: 4 };
 
 interface Share {
   readonly budget: SimulatedBudget;
@@ -37,7 +37,6 @@ export const presetStrategies = (context: ProgramContext, mutator: Mutator): rea
 
 class PresetRuns implements Strategy {
   readonly name: string;
-  readonly weight: number;
   readonly delay: number;
   readonly #context: ProgramContext;
   readonly #mutator: Mutator;
@@ -46,11 +45,15 @@ class PresetRuns implements Strategy {
 
   constructor(context: ProgramContext, mutator: Mutator, share: Share) {
     this.name = share.budget.faults === undefined ? 'random' : 'presets';
-    this.weight = share.weight;
     this.delay = share.delay;
     this.#context = context;
     this.#mutator = mutator;
     this.#share = share;
+  }
+
+  get weight(): number {
+    const { weight } = this.#share;
+    return this.#grows && this.#proposed > weight ? weight * growth.ofWeight : weight;
   }
 
   propose(): Candidate | undefined {
@@ -72,10 +75,15 @@ class PresetRuns implements Strategy {
   #choose(number: number): TestSpec {
     const { space, random, starts } = this.#context;
     const { periods } = starts;
-    const rotations = Math.floor(number / Math.ceil(this.weight));
+    const rotations = Math.floor(number / Math.ceil(this.#share.weight));
     const budget = this.#grown(rotations);
+    const own = spaceOfTurn(space, rotations);
+    const { workload } = own.base;
+    // Long runs are few, so a target with many services would seldom give one to its main workload.
+    const takesDefault = this.#grows && rotations > 0 && number % 2 === 0 && own.workloads.includes(workload);
+    const services = takesDefault ? [[workload]] : own.services;
     const choose = (): TestSpec => {
-      const spec = chooseProgramRun(random, spaceOfTurn(space, rotations), budget, rotations === 0);
+      const spec = chooseProgramRun(random, { ...own, services }, budget, rotations === 0);
       return periods?.scaled(spec) ?? spec;
     };
     if (budget.faults !== undefined) return { ...choose(), seed: random.below(2 ** 31) };
@@ -85,12 +93,16 @@ class PresetRuns implements Strategy {
   }
 
   /** An anomaly of a database's concurrency control can take thousands of ops, which are affordable only on one native server. */
-  #grown(rotations: number): SimulatedBudget {
-    const { budget } = this.#share;
+  get #grows(): boolean {
+    const { grows = false } = this.#share.budget;
     const { base, fixed, sizes = [] } = this.#context.space;
     const isSingleServer = sizes.join() === '1' && base.roles === undefined && !base.isScenario;
-    if (!budget.grows || !isSingleServer || this.#context.starts.boots.hasNodejs || fixed.has('timeLimitMs'))
-      return budget;
+    return grows && isSingleServer && !this.#context.starts.boots.hasNodejs && !fixed.has('timeLimitMs');
+  }
+
+  #grown(rotations: number): SimulatedBudget {
+    const { budget } = this.#share;
+    if (!this.#grows) return budget;
     const factor = Math.min(growth.max, growth.perRotation ** rotations);
     const scaled = (values: readonly number[]): readonly number[] => values.map((value) => value * factor);
     return { ...budget, durationsMs: scaled(budget.durationsMs), ops: scaled(budget.ops) };

@@ -32,16 +32,18 @@ export interface Family {
   choosePlanner(random: Random, stage: EpisodeStage, all: Ingredients): () => Episode;
 }
 
-/** The other strategies soon run out of new things to try, so episodes gain weight with each job. The presets weigh 8 together. */
-const episodeWeights = { min: 12, perJob: 1.5, maxOfServers: 200, maxOfApplications: 8 };
+/**
+ * In a cluster, the other strategies soon run out of new things to try, so episodes gain weight with each job. A single database needs
+ * that time for long runs under contention. The presets weigh 8 together.
+ */
+const episodeWeights = { min: 12, perJob: 1.5, max: 200, withoutReplication: 8 };
 
 /** A walk is mostly idle time, which costs a Node.js program a quarter of the scheduler's estimate. */
 const walkWeights = { native: 32, nodejs: 128 };
 
 function weightOfEpisodes({ space, corpus }: ProgramContext): number {
-  const { min, perJob, maxOfServers, maxOfApplications } = episodeWeights;
-  const isServer = space.isReplicated || (Boolean(space.operations?.length) && Boolean(space.replicas?.length));
-  return Math.min(isServer ? maxOfServers : maxOfApplications, Math.max(min, perJob * corpus.jobs));
+  const { min, perJob, max, withoutReplication } = episodeWeights;
+  return space.isReplicated ? Math.min(max, Math.max(min, perJob * corpus.jobs)) : withoutReplication;
 }
 
 /** An operation gets a further turn for this many visits of I/O sites. */

@@ -85,6 +85,9 @@ const patientOneIn = 3;
 /** The presets weigh 8 together. Later series mostly reveal the same file operations again. */
 const weights = { firstSeries: 8, laterSeries: 4 };
 
+/** In a cluster, episodes gain weight with each job. The first series must keep up, or its costly situations would never run. */
+const urgency = { afterJobs: 30, perJob: 6 };
+
 function hasReached(spec: TestSpec, { injected = [], abort }: JobReport): boolean {
   const faults = injected.map(({ fault }) => fault);
   const calls = faults.flatMap((fault) => (fault.f === 'end-operations' && fault.calls) || []);
@@ -114,7 +117,10 @@ export class SituationRuns implements Strategy {
   }
 
   get weight(): number {
-    return this.#series > 1 ? weights.laterSeries : weights.firstSeries;
+    const { space, corpus } = this.#context;
+    if (this.#series > 1) return weights.laterSeries;
+    const overdueJobs = space.isReplicated ? Math.max(0, corpus.jobs - urgency.afterJobs) : 0;
+    return weights.firstSeries + urgency.perJob * overdueJobs;
   }
 
   get whyUnavailable(): string | undefined {
