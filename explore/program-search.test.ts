@@ -14,7 +14,7 @@ const systems = {
   'frequent heartbeats': { start: 2000, idle: 0.5, load: 8000 },
 };
 
-const visits = [{ from: 'n1', to: 'n2', atNs: 1e9, previousNs: -1 }];
+const visitsOf = ({ nodes }) => [{ from: 'n1', to: nodes > 1 ? 'n2' : 'n1', atNs: 1e9, previousNs: -1 }];
 const siteNames = ['SELECT a', 'UPDATE a', 'UPDATE b', 'UPDATE c'];
 
 const bootSeedOf = ({ spec }) => specOptions(spec).bootSeed;
@@ -36,7 +36,7 @@ function reportOf(job, { start, idle, load, restartFactor = 1, nodejsStarts = {}
     name,
     kind: 'step',
     count: 1,
-    visits,
+    visits: visitsOf(spec),
     faults: spec.schedule?.faults ?? [],
   }));
   return {
@@ -196,7 +196,7 @@ describe('episodes leave enough time', () => {
     const server = { ...space, sizes: [1], workloads, services: workloads.map((name) => [name]) };
     const runs = search(systems['slow starts'], { rounds: 8, given: { nodes: 1 }, space: server });
     const isLong = ({ spec }) => spec.schedule === undefined && (spec.rate * spec.timeLimitMs) / 1000 > 1000;
-    expect(runs.filter(isLong).filter(({ spec }) => spec.workload === 'register').length).toBeGreaterThan(4);
+    expect(runs.filter(isLong).filter(({ spec }) => spec.workload === 'register').length).toBeGreaterThan(25);
   });
 
   test("for the last situations of a cluster's first series", () => {
