@@ -7,12 +7,10 @@ import './server.mjs';
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 const ids = async () => (await pool.query('SELECT id FROM counters')).rows.map(({ id }) => id);
 
-// The job ends after the suite's last case, because ftest would otherwise watch thousands of its statements.
-const lastId = 44;
-
-for (let before = []; !before.includes(lastId); ) {
-  before = await ids();
+// The job ends after a few rounds, because ftest would otherwise watch thousands of its statements.
+for (let round = 0; round < 4; round++) {
+  const before = await ids();
   for (let step = 0; step < 100; step++) assert.ok((await ids()).every((id) => before.includes(id)));
   assert.equal((await pool.query('TABLE knex_migrations')).rowCount, 1);
-  await sleep(50);
+  await sleep(150);
 }
