@@ -11,8 +11,15 @@ import { SpecError } from '../../harness/spec/spec.ts';
 import { type ContainerSystem, identityPorts } from '../../harness/systems/container-system.ts';
 import { databasePorts, descriptorOf, protocolOfUrl, urlsOf } from '../../harness/systems/databases.ts';
 import { displayList, displayText, plural } from '../../history/display.ts';
-import { findHarvest, type NewHarvest, readHarvest, saveHarvest } from '../../runtime/harvest/stored-harvest.ts';
+import {
+  findHarvest,
+  type NewHarvest,
+  readHarvest,
+  readHarvestOutputs,
+  saveHarvest,
+} from '../../runtime/harvest/stored-harvest.ts';
 import { type HarvestedSuite, type HarvestSetting, harvestSuite } from '../../runtime/real/harvest/harvest-suite.ts';
+import { repositoryHash } from '../../runtime/real/harvest/repository-hash.ts';
 import { migrationKeysOf } from '../../runtime/real/harvest/temporary-databases.ts';
 import { projectHash } from '../../targets/real/databases/inputs.ts';
 import type { Session } from '../progress.ts';
@@ -69,7 +76,7 @@ const describeEnd = (exitCode: number | null): string =>
   exitCode === null ? 'did not exit' : `exited with code ${exitCode}`;
 
 function adviseOnDatabase({ sqlitePlaces }: HarvestedSuite): string {
-  if (sqlitePlaces.length === 0) return "The suite must connect to localhost, as the target's variables say.";
+  if (sqlitePlaces.length === 0) return "The suite must use them, as the target's variables say.";
   const places = displayList(sqlitePlaces.slice(0, placesShownMax).map((place) => relative('', place)));
   return `The suite opens SQLite in ${places}. ftest converts SQLite's rows only for Python, and only if the target has PostgreSQL or MySQL with the same tables. Otherwise make the suite use DATABASE_URL. races cannot test an application that supports only SQLite.`;
 }
@@ -149,6 +156,7 @@ export async function harvestSourceOf(
     ...variablesOf(test, system),
     ...(hasWorkerRole(test, system) && { FTEST_HARVEST_WORKERS: '1' }),
   };
+  const repository = repositoryHash();
   const inputs = JSON.stringify([
     version,
     build,
@@ -158,6 +166,8 @@ export async function harvestSourceOf(
     variables,
     system.databases,
     migrationKeysOf(test, system),
+    repository,
+    // This follows the links that leave the repository.
     projectHash(),
   ]);
 
@@ -168,6 +178,7 @@ export async function harvestSourceOf(
       variables,
       test,
       system,
+      repository,
       signal,
       announce: (message) => notify(message.trimEnd()),
       onProgress: (requests, routes) =>
@@ -179,6 +190,8 @@ export async function harvestSourceOf(
     );
   } else {
     notify(`reusing the harvest of ${describe(readHarvest(folder))}, because the project has not changed`);
+    const { omissionNotice } = readHarvestOutputs(folder) ?? {};
+    if (omissionNotice !== undefined) notify(omissionNotice);
   }
   const harvest = readHarvest(folder);
   registerEnvironment(harvest.variables?.taken);

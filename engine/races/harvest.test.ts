@@ -115,7 +115,8 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     const firstNotice = async () => {
       const messages = [];
       const [session] = splitControls({ onProgress: ({ message }) => messages.push(message) });
-      await prepareRaces({ target: targetOf(nodeServer), harvest: nodeSuite }, session);
+      await prepareRaces({ target: targetOf(nodeServer), harvest: `ln -s a link; ${nodeSuite}` }, session);
+      expect(messages).toContainEqual(expect.stringContaining("does not get the harvest's changes to link"));
       return messages[0];
     };
     expect(await firstNotice()).toMatch(/^harvesting/);
@@ -140,6 +141,9 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     expect(counts).toMatchObject({ routesReplayed: 2 });
     expect(messages.filter((text) => /running the migration/.test(text))).toHaveLength(1);
     expect(readdirSync(project)).toEqual([]);
+    writeFileSync('2.pgsql', '');
+    await expect(search(target, 'true', { onProgress })).rejects.toThrow('sent no request');
+    expect(messages.filter((text) => /running the migration/.test(text))).toHaveLength(2);
   });
 
   test('answers at any host, with any login, and with TLS', async () => {

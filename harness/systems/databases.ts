@@ -115,7 +115,7 @@ export interface DatabaseOrigin {
   readonly tools: readonly string[];
   /** The command that ran after them. */
   readonly migrate?: readonly string[];
-  /** The files that the command opened, except those of installed packages. Present only in the simulator. */
+  /** The files that the command opened, except those of installed packages. Present only if it ran in the simulator. */
   readonly migrateFiles?: readonly string[];
 }
 

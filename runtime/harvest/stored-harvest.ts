@@ -27,6 +27,8 @@ export interface MigratedData {
 /** The results of a harvest's commands with which the simulated nodes start. */
 export interface HarvestOutputs {
   readonly files: readonly GeneratedFile[];
+  /** Names the generated files that the server does not get. */
+  readonly omissionNotice?: string | undefined;
   /** By the id of the database's node. */
   readonly migrated: ReadonlyMap<string, MigratedData>;
 }

@@ -46,6 +46,8 @@ export async function removeInitialData(): Promise<void> {
 
 /** Runs migrations on a private view of the project, whose files are therefore cached with the data. */
 export interface IsolatedMigration {
+  /** Changes with the project's files. */
+  readonly key: string;
   readonly execute: Execute;
   /** Returns undefined if they cannot all be cached. */
   generatedFiles(): readonly GeneratedFile[] | undefined;
@@ -117,10 +119,10 @@ export async function fillVolumes(
     return prepared;
   };
 
-  const path = entryPathOf(plan, migration ? `isolated ${access.installation}` : access.installation);
+  const path = entryPathOf(plan, migration ? `${migration.key} ${access.installation}` : access.installation);
   const cached = (await loadInitialData<Entry>(path)) ?? (await loadInitialData<Entry>(path + withFilesSuffix));
   if (cached !== undefined && !hasExpired(cached, preparation)) {
-    if (preparation?.migrate !== undefined) access.announce?.(reuseNotice(cached));
+    if (preparation?.migrate !== undefined) access.announce?.(reuseNotice(cached, migration !== undefined));
     await unpack(cached);
     return withCommand(cached.prepared, preparation?.migrate);
   }
@@ -140,8 +142,8 @@ function hasExpired({ createdAtMs, prepared }: Entry, preparation: Preparation |
   return commandStartMs - createdAtMs > schemaAgeMsMax;
 }
 
-const reuseNotice = ({ createdAtMs }: Entry): string =>
-  `reusing the result of an earlier migration, which ran at ${new Date(createdAtMs).toISOString().slice(0, 16)}Z; the database's inputs decide when it runs again\n`;
+const reuseNotice = ({ createdAtMs }: Entry, isIsolated: boolean): string =>
+  `reusing the result of an earlier migration, which ran at ${new Date(createdAtMs).toISOString().slice(0, 16)}Z; the ${isIsolated ? "repository's files" : "database's inputs"} decide when it runs again\n`;
 
 /** @param changedPath The path that has made the cached data obsolete, if it is known. */
 export function preparingNotice({ preparation }: ContainerPlan, changedPath?: string): string {

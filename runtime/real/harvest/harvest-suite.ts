@@ -79,17 +79,18 @@ function templateVariablesOf({ system }: HarvestSetting): Readonly<Record<string
 
 function outputsOf({ isolation, announce }: DatabasesSetting, databases: readonly TemporaryDatabase[]): HarvestOutputs {
   const { files, omitted } = isolation.changedFiles(servedFilesMax);
+  let omissionNotice: string | undefined;
   if (omitted.length > 0) {
     const named = omitted.slice(0, namedPathsMax).map((path) => displayText(relative('.', path)));
     const paths = displayList(
       omitted.length > named.length ? [...named, `${omitted.length - named.length} more`] : named,
     );
-    announce(
-      `the server does not get the harvest's changes to ${paths}, because ftest keeps only ${servedFilesMax.count} regular files and ${servedFilesMax.mebibytes} MiB. If it needs them, generate them before you run ftest`,
-    );
+    omissionNotice = `the server does not get the harvest's changes to ${paths}, because ftest keeps only ${servedFilesMax.count} regular files and ${servedFilesMax.mebibytes} MiB. If it needs them, generate them before you run ftest`;
+    announce(omissionNotice);
   }
   return {
     files,
+    omissionNotice,
     migrated: new Map(databases.flatMap(({ name, migrated }) => (migrated ? [[`${name}1`, migrated]] : []))),
   };
 }

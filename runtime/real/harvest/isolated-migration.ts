@@ -16,6 +16,8 @@ import { withTlsVariables } from './logins/tls.ts';
 
 export interface MigrationSetting {
   readonly isolation: Isolation;
+  /** The hash of the repository before the harvest. */
+  readonly repository: string;
   readonly folder: string;
   readonly signal: AbortSignal;
   announce(message: string): void;
@@ -82,6 +84,7 @@ const executeAt =
 
 /** The migration can reach only the server with this URL, and its scratch servers. */
 export const isolatedMigrationOf = (url: string, setting: MigrationSetting): IsolatedMigration => ({
+  key: setting.repository,
   execute: executeAt(url, setting),
   generatedFiles() {
     const { files, omitted } = setting.isolation.changedFiles(cachedFilesMax);

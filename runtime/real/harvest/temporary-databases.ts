@@ -34,7 +34,7 @@ export interface DatabasesSetting extends MigrationSetting {
 const host = '127.0.0.1';
 const start = { attemptsMax: 1200, pauseMs: 50, logLinesMax: 20 };
 
-/** Returns a text for each migration that changes whenever its result would. */
+/** Returns a text for each migration that changes with its server, its variables, and its inputs, even outside the repository. */
 export function migrationKeysOf({ targetOptions: options }: Test, system: ContainerSystem): readonly string[] {
   const place = { address: host, ports: identityPorts(system), folder: '/tmp', members: [], options, urls: {} };
   return Object.keys(system.databases ?? {}).flatMap((role) => {

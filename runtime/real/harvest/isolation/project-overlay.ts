@@ -35,7 +35,7 @@ export interface OverlaySetting {
 }
 
 /** Returns the top of the working folder's repository. One that tracks a whole home folder is not a project. */
-function projectRoot(): string {
+export function projectRoot(): string {
   const top = resolve('../'.repeat(depthInRepository('.') ?? 0));
   const root = [homedir(), '/'].includes(top) ? process.cwd() : top;
   if (root === '/')
