@@ -55,6 +55,13 @@ describe('a recheck is unknown', () => {
     expect(verdictOf(withGap('stream', subject)).valid).toBe(true);
   });
 
+  test.for([
+    ['POST /lions/pay', 'POST /:name/pay (got 500)'],
+    ['POST /:name/pay', 'POST /lions/pay (got 500)'],
+  ])('if it has %s, and %s does not replay', ([name, subject]) => {
+    expect(verdictOf(withGap('not-replayed', subject), { requests: [name, name] })).toEqual(unknown(subject));
+  });
+
   test('if its place is no longer compared', () => {
     const verdictWithout = (place) => verdictOf({ backgroundPlaces: ['ticks', place] });
     expect(verdictWithout('accounts')).toEqual(unknown('accounts.balance'));

@@ -2,7 +2,7 @@
 
 import type { Validity } from '../../checkers/checker.ts';
 import { isWithin } from '../../checkers/serial/outcome.ts';
-import { describePair, isJobName } from '../../harness/races/names.ts';
+import { describePair, isJobName, withRowNamesOf } from '../../harness/races/names.ts';
 import type { RaceFinding, RaceSearchResults, RaceSettings } from '../../harness/races/results.ts';
 import { hasFullyPassed, isFailing, namesRequests } from '../../harness/races/verdict.ts';
 import { displayList, plural } from '../../history/display.ts';
@@ -30,6 +30,10 @@ export function recheckSettings({ race, options }: KeptFinding, { ignore, entrie
   };
 }
 
+/** Either may spell out the name of a row: an older file does, and so does a request that fails before it finds the row. */
+const isAbout = (name: string, subject: string): boolean =>
+  withRowNamesOf(name, subject).startsWith(`${withRowNamesOf(subject, name)} `);
+
 /** A finding is gone only if its pair still exists, and every order of that pair has passed. */
 export function verdictOfRecheck({ race }: KeptFinding, search: RaceSearchResults): Recheck {
   const finding = search.findings.find(({ kind }) => kind === race.kind) ?? search.findings[0];
@@ -46,7 +50,7 @@ export function verdictOfRecheck({ race }: KeptFinding, search: RaceSearchResult
   if (failure !== undefined) return unknown(`a test failed: ${displayList(failure.subjects)}`);
   const changed = search.gaps
     .flatMap(({ code, subjects }) => (code === 'recorded-status' || code === 'not-replayed' ? subjects : []))
-    .find((subject) => race.requests.some((name) => subject.startsWith(`${name} `)));
+    .find((subject) => race.requests.some((name) => isAbout(name, subject)));
   if (changed !== undefined) return unknown(changed);
   const hidden = race.places.find((place) =>
     search.backgroundPlaces.some((each) => `${place}.`.startsWith(`${each}.`)),

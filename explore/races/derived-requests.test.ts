@@ -41,6 +41,11 @@ test('a route that is never refused is a gap', () => {
   expectGap('limit-not-reached', { gaps }, 'POST /seats');
 });
 
+test('a repetition whose first step does not replay is a gap', () => {
+  const requests = [{ ...recordingOf('repetition', [429]).requests[0], exclusion: 'not-replayed' }];
+  expectGap('limit-not-reached', { gaps: withUsefulRequests({ requests }).sourceGaps }, 'POST /seats');
+});
+
 test("only a derived request may end the server without failing the user's test", () => {
   expect(losesOnlyDerived(recordingOf('rival', [201, undefined]))).toBe(true);
   expect(losesOnlyDerived(recordingOf(undefined, [201, undefined]))).toBe(false);

@@ -32,7 +32,8 @@ const canBePaired = (first: RecordedRequest, second: RecordedRequest | undefined
 /** The first step has a case of its own. An experiment still sends all earlier steps. */
 function lastStepsOf(steps: Requests, gaps: Gaps): Requests {
   const [success, last] = [steps.at(-2), steps.at(-1)!];
-  if (mayApproachLimit(last)) {
+  // A first step that does not replay, as after a rate limit in the server's memory, tests nothing.
+  if (mayApproachLimit(last) || last.exclusion === 'not-replayed') {
     gaps.add('limit-not-reached', [last.origin!.route]);
     return [];
   }

@@ -112,6 +112,7 @@ function rankOf(first: TestRequest, second: TestRequest, distance: number): Pair
 /** Remembers the pairs of all tests, so that those that do the same thing are chosen once. */
 export class PairChooser {
   readonly #signatures = new Set<string>();
+  readonly #variants = new Set<string>();
   readonly #pairKeys = new Set<string>();
   readonly #codePaths = new Set<string>();
   /** The names of the requests that have been paired, and the reason for those that conflict but have not. */
@@ -190,7 +191,10 @@ export class PairChooser {
   }
 
   #alone(request: TestRequest, { background, requests }: RecordedTest): readonly Pair[] {
-    if (this.#signatures.has(request.signature)) return [];
+    // A harvest chooses a route's requests for their different statements. Each is raced, but the verdict counts them once.
+    const variant = request.signature + (request.origin === undefined ? '' : request.codePath);
+    if (this.#variants.has(variant)) return [];
+    this.#variants.add(variant);
     this.#signatures.add(request.signature);
     const canBeInterrupted = this.#keepsAll || interruptionsOf(request.statements).length > 0;
     const hasJobs =

@@ -71,6 +71,15 @@ describe('harvests', () => {
     expect(results.counts).toMatchObject({ routesHarvested: 2, routesReplayed: 1, pairs: 1 });
   });
 
+  test("a route's variants are each raced, but count as one request", async () => {
+    const variant = post('/deposits', function* () {
+      yield* add('accounts', 10);
+      yield* read('accounts');
+    });
+    const { counts } = await search({ source, requests: [from('a', safeDeposit), from('b', variant)] });
+    expect(counts).toMatchObject({ distinctRequests: 1, requestsRaced: 1, pairs: 2 });
+  });
+
   test('the requests without a case are counted', async () => {
     const leftOut = { 'POST /a': { requests: 1, variants: 0 }, 'POST /b': { requests: 5, variants: 2 } };
     const results = await search({ source: { ...source, leftOut }, requests: [from('a', safeDeposit)] });

@@ -22,25 +22,27 @@ const rowOf = ({ before, after }: Change): Row => after ?? before ?? {};
 
 const isTime = (value: Json): boolean => typeof value === 'string' && /^\d{4}-\d\d-\d\d[T ]\d\d:/.test(value);
 
-/** Returns the values of a row, except for nulls and times. */
-const contentOf = (change: Change): readonly Json[] =>
-  Object.values(rowOf(change)).filter((value) => value !== null && !isTime(value));
+const isContent = (value: Json): boolean => value !== null && !isTime(value);
 
-/** Whether a row has most of the subject's columns and further ones, and the subject's key under the same names. */
+const contentOf = (change: Change): readonly Json[] => Object.values(rowOf(change)).filter(isContent);
+
+/** Whether a row has every value of the original under the same name, except for nulls and times. */
+const isCopyOf = (original: Row | undefined, row: Row): boolean =>
+  original !== undefined &&
+  Object.entries(original).every(([column, value]) => !isContent(value) || isDeepStrictEqual(row[column], value));
+
+/** Whether a row copies the subject, before or after its change, and has further columns. */
 function isSnapshotOf(subject: Change, change: Change): boolean {
   const [row, own, key] = [rowOf(change), rowOf(subject), keyOf(subject)];
   const columns = Object.keys(own);
   const shared = columns.filter((column) => column in row);
-  const keyColumns = columns.filter(
-    (column) => key.includes(own[column]!) && (subject.before ?? own)[column] === own[column],
-  );
   return (
     shared.length > Math.max(1, columns.length / 2) &&
     Object.keys(row).length > shared.length &&
     // Two sequences may have reached the same number.
     !isDeepStrictEqual(keyOf(change), key) &&
-    keyColumns.length > 0 &&
-    keyColumns.every((column) => row[column] === own[column])
+    key.length > 0 &&
+    (isCopyOf(subject.before, row) || isCopyOf(subject.after, row))
   );
 }
 
@@ -51,13 +53,16 @@ function isLink(subject: Change, stamp: Change, change: Change): boolean {
   return isBare && keyOf(subject).length > 0 && isDeepStrictEqual(contentOf(change).toSorted(), keys.toSorted());
 }
 
-/** Whether a snapshot has the key of a row in one of its further columns. A stamp does not refer to the subject itself. */
+/**
+ * Whether a snapshot's key consists of the keys of the subject and of a row that does not refer to the subject. A snapshot's own
+ * serial number would not be evidence, because the sequences of a test often have the same values.
+ */
 function isStampOf(subject: Change, snapshot: Change, stamp: Change): boolean {
-  const further = Object.entries(rowOf(snapshot)).filter(([column]) => !(column in rowOf(subject)));
+  const keys = [...keyOf(subject), ...keyOf(stamp)];
   const refersToSubject = contentOf(stamp).some(
     (value) => !keyOf(stamp).includes(value) && isDeepStrictEqual([value], keyOf(subject)),
   );
-  return !refersToSubject && further.some(([, value]) => isDeepStrictEqual([value], keyOf(stamp)));
+  return !refersToSubject && isDeepStrictEqual(keyOf(snapshot).toSorted(), keys.toSorted());
 }
 
 /** Returns the differing tables whose new rows are all revisions of rows that do not differ, or the stamps of such revisions. */

@@ -33,12 +33,15 @@ test.each([
 const time = '2027-01-01T10:00:00';
 const order = { id: 1, total: 30, state: 'paid' };
 
-/** Each function returns the rows that one request inserts, by table. The first column is the key. */
+/** Each function returns the rows that one request inserts, by table. The key is the first column, and the order after a stamp. */
 test.each([
   ['history', 'a link to a bare stamp', (id) => ({ a: { id, time }, b: { stamp: id, order: 1 } }), []],
   ['history', 'a snapshot with its stamp', (id) => ({ a: { id, by: 'ann' }, b: { stamp: id, ...order } }), ['b']],
   ['duplicate', 'a link that is checked first', (id) => ({ a: { id, time }, b: { stamp: id, order: 1 } }), ['b']],
   ['duplicate', 'a link to a row with content', (id) => ({ a: { id, time, sum: 30 }, b: { a: id, order: 1 } }), []],
+  ['duplicate', "a payment with the order's key and total", (n) => ({ a: { n, id: 1, total: 30 } }), []],
+  ['duplicate', 'a payment with its own state', (n) => ({ a: { n, ...order, state: 'captured' } }), []],
+  ['duplicate', "a credit with a snapshot's number", (id) => ({ a: { id, sum: 30 }, b: { n: id, ...order } }), []],
   ['duplicate', 'a shipment', (id) => ({ a: { id, order: 1, time } }), []],
   ['duplicate', 'a payment with the same columns', (id) => ({ a: { ...order, id, order: 1 } }), []],
   ['duplicate', 'a payment beside a snapshot', (id) => ({ a: { id, sum: 30 }, b: { n: id + 9, ...order } }), []],
@@ -51,7 +54,7 @@ test.each([
 ])('%s: %s', (symptom, _, rowsOf, reads) => {
   const inserts = [7, 8]
     .flatMap((id) => Object.entries(rowsOf(id)))
-    .map(([table, after]) => ({ table, after, key: `[${Object.values(after)[0]}]` }));
+    .map(([table, after]) => ({ table, after, key: `[${Object.values(after).slice(0, 'stamp' in after ? 2 : 1)}]` }));
   const update = { table: 'orders', key: '[1]', before: { ...order, state: 'open' }, after: order };
   const suspect = {
     kind: 'state',

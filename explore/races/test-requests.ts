@@ -154,16 +154,13 @@ export function testRequestsOf(requests: readonly RecordedTwice[], rules: DataRu
     const writesWithoutChange =
       statements.some((each) => each.protocol === 'redis' && each.commits) ||
       (reply.kind === 'ok' && effects.rewrites.length > 0);
-    const codePath = codePathOf({ ...recorded, statements }, name, writes);
-    // A harvest has few requests of a route, which it has chosen for their different statements.
-    const variant = recorded.origin === undefined ? [] : [codePath];
     return {
       ...recorded,
       ...effects,
       index,
       name,
-      signature: JSON.stringify([name, reply.kind, reads.toSorted(), writes.toSorted(), effects.places, ...variant]),
-      codePath,
+      signature: JSON.stringify([name, reply.kind, reads.toSorted(), writes.toSorted(), effects.places]),
+      codePath: codePathOf({ ...recorded, statements }, name, writes),
       user: String(request.headers.filter(([header]) => identifiesUser(header))),
       reads,
       writes,

@@ -176,6 +176,11 @@ describe('a request of another test', () => {
     expect(moved).toMatchObject({ context: { settings: 1 }, headers: bearer('x') });
   });
 
+  test('loses its settings if the other has none', () => {
+    const [[moved]] = pairsOf(deletion(), comment({ context: { settings: 2 } }));
+    expect(moved.context).toEqual({});
+  });
+
   test('is not paired without a conflict', () => {
     expect(pairsOf(deletion(), comment({ sql: [insert('comments')] }))).toEqual([]);
   });

@@ -23,6 +23,9 @@ const limitsOfRouteMax = 2;
 const usualCreatorsMax = 3;
 const sequencesMax = 100;
 
+/** A runner may start a process for each test, and each test holds copies of the data. */
+const processesMax = 64;
+
 /** Orders the requests of a route by how likely they are to replay, and then to have a race. */
 function byPromise(a: Candidate, b: Candidate): number {
   return (
@@ -62,7 +65,7 @@ export class CaseChooser {
   readonly #limits = new Map<string, readonly ReachedLimit[]>();
   /** The number of each route's successes, and their variants. */
   readonly #successes = new Map<string, { count: number; readonly variants: Set<string> }>();
-  /** The current test of each process. */
+  /** The current test of each process, with the most recently active last. */
   readonly #tests = new Map<number, TestProgress>();
   readonly #logins = new WeakMap<Candidate, readonly Login[]>();
   readonly #omitted = new Map<string, Omission>();
@@ -150,8 +153,12 @@ export class CaseChooser {
   }
 
   #testOf(processId: number, { test }: HarvestedRequest): TestProgress {
-    if (this.#tests.get(processId)?.name !== test) this.#tests.set(processId, new TestProgress(test));
-    return this.#tests.get(processId)!;
+    const known = this.#tests.get(processId);
+    const progress = known?.name === test ? known : new TestProgress(test);
+    this.#tests.delete(processId);
+    this.#tests.set(processId, progress);
+    if (this.#tests.size > processesMax) this.#tests.delete([...this.#tests.keys()][0]!);
+    return progress;
   }
 
   /** A success that has a case of its own is already raced against a copy of itself. */

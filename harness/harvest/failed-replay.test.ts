@@ -9,6 +9,7 @@ test.each([
   [['Error: CAMPUS is not set', '    at a (a.js:1:1)', '    at b (b.js:1:1)'], 'Error: CAMPUS is not set'],
   [['Completed 500 Internal Server Error', 'KeyError (key not found):', 'app/a.rb:3'], 'KeyError (key not found):'],
   [['{"level":"error","msg":"no bucket"}'], '{"level":"error","msg":"no bucket"}'],
+  [[...traceback(''), 'KeyError: 1'], 'KeyError: 1'],
   [['listening'], undefined],
 ])('the error in %j is %s', (log, error) => {
   expect(errorIn([...log, accessLine])).toBe(error);

@@ -44,7 +44,7 @@ export function errorIn(log: readonly string[]): string | undefined {
   const error =
     (traceback < 0 || isIndented(log[traceback])
       ? undefined
-      : log.slice(traceback + 1).find((line) => !isIndented(line))) ??
+      : log.slice(traceback + 1).find((line) => /^\S/.test(line))) ??
     log.findLast((line, at) => /\w/.test(line) && !isFrame(line) && !isFrame(log[at - 1]) && isFrame(log[at + 1])) ??
     log.findLast((line) => /\w(?:Error|Exception)(?::| \()/.test(line)) ??
     log.findLast((line) => /\b(?:error|fatal|panic)\b/i.test(line) && !/ HTTP\/\d/.test(line));

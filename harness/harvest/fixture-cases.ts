@@ -11,37 +11,44 @@ import { logInAlike, loginKeyOf, withLoginOf, withLoginValues, withRows } from '
 /** Beyond `unrestricted` pairs, a route gets only `ofRoute`. A replay has few routes, so it keeps the pair of its finding. */
 const pairsMax = { unrestricted: 20, ofRoute: 4, total: 200 };
 
-interface Move {
-  /** The request whose data is used. */
-  readonly host: Candidate;
-  readonly guest: Candidate;
+/** A candidate with the facts that each of its many pairs needs. */
+interface Profile extends Candidate {
+  readonly changed: readonly string[];
+  readonly used: readonly string[];
+  /** The number of further rows that it names in one column, such as another user beside its own. A move may confuse those. */
+  readonly ambiguity: number;
 }
 
-const changedBy = ({ updates, deletes }: Candidate): readonly string[] =>
-  [...updates, ...deletes].filter((table) => !isOfSessions(table));
+interface Move {
+  /** The request whose data is used. */
+  readonly host: Profile;
+  readonly guest: Profile;
+}
 
-const usedBy = (candidate: Candidate): readonly string[] => [
-  ...new Set([...candidate.reads.filter((table) => !isOfSessions(table)), ...changedBy(candidate)]),
-];
+function profileOf(candidate: Candidate): Profile {
+  const { reads, updates, deletes, conditions } = candidate;
+  const changed = [...updates, ...deletes].filter((table) => !isOfSessions(table));
+  return {
+    ...candidate,
+    changed,
+    used: [...new Set([...reads.filter((table) => !isOfSessions(table)), ...changed])],
+    ambiguity: conditions.length - new Set(conditions.map(({ table, column }) => `${table}.${column}`)).size,
+  };
+}
 
 /** Rates a conflict from 0, for none, to 3. */
 function conflictOf({ host, guest }: Move): number {
-  if (overlaps(changedBy(host), changedBy(guest))) return 3;
-  const [ofHost, ofGuest] = [usedBy(host), usedBy(guest)];
-  if (overlaps(host.request.writes, ofGuest) && overlaps(guest.request.writes, ofHost)) return 2;
-  return Number(overlaps(host.deletes, ofGuest) || overlaps(guest.deletes, ofHost));
+  if (overlaps(host.changed, guest.changed)) return 3;
+  if (overlaps(host.request.writes, guest.used) && overlaps(guest.request.writes, host.used)) return 2;
+  return Number(overlaps(host.deletes, guest.used) || overlaps(guest.deletes, host.used));
 }
 
 /** Counts the guest's tables that have another number of rows. It is infinite if one has lost all. */
 function distanceOf({ host, guest }: Move): number {
-  const counts = usedBy(guest).map((table) => [rowCountOf(table, guest.data), rowCountOf(table, host.data)]);
+  const counts = guest.used.map((table) => [rowCountOf(table, guest.data), rowCountOf(table, host.data)]);
   const differing = counts.filter(([own, other]) => own !== other);
   return differing.some(([, other]) => other === 0) ? Number.POSITIVE_INFINITY : differing.length;
 }
-
-/** Counts the further rows that a request names in one column, such as another user beside its own. A move may confuse those. */
-const ambiguityOf = ({ conditions }: Candidate): number =>
-  conditions.length - new Set(conditions.map(({ table, column }) => `${table}.${column}`)).size;
 
 /** Returns the guest's request as its test would have sent it with the host's data and settings. */
 function moved({ host, guest }: Move): HarvestedRequest {
@@ -55,7 +62,8 @@ function moved({ host, guest }: Move): HarvestedRequest {
     return ofHost?.value ?? counterpartOf(lookup, guest.data, host.data);
   };
   const { settings } = host.request.context;
-  const context = { ...guest.request.context, ...(settings !== undefined && { settings }) };
+  const { settings: _, ...forced } = guest.request.context;
+  const context = { ...forced, ...(settings !== undefined && { settings }) };
   const request = { ...withRows(guest, replacementOf), context };
   const replaced = guest.conditions
     .map((lookup) => [lookup.value, replacementOf(lookup) ?? lookup.value] as const)
@@ -83,20 +91,15 @@ const areOfOtherTests = ({ request: one }: Candidate, { request: other }: Candid
 
 /** Returns at most one case for two routes that conflict. The time is quadratic in the number of candidates. */
 export function fixtureCasesOf(candidates: readonly Candidate[]): readonly HarvestedCase[] {
-  const moves = candidates
+  const profiles = candidates.map(profileOf);
+  const moves = profiles
     .flatMap((host) =>
-      candidates
+      profiles
         .filter((guest) => areOfOtherTests(host, guest) && conflictOf({ host, guest }) > 0)
-        .map((guest) => ({ host, guest })),
+        .map((guest) => ({ host, guest, conflict: conflictOf({ host, guest }), distance: distanceOf({ host, guest }) }))
+        .filter(({ distance }) => Number.isFinite(distance)),
     )
-    .map((move) => ({
-      ...move,
-      conflict: conflictOf(move),
-      distance: distanceOf(move),
-      ambiguity: ambiguityOf(move.guest),
-    }))
-    .filter(({ distance }) => Number.isFinite(distance))
-    .sort((a, b) => b.conflict - a.conflict || a.distance - b.distance || a.ambiguity - b.ambiguity);
+    .sort((a, b) => b.conflict - a.conflict || a.distance - b.distance || a.guest.ambiguity - b.guest.ambiguity);
   const cases = new Map<string, HarvestedCase>();
   const pairCounts = new Map<string, number>();
   for (const move of moves) {

@@ -19,6 +19,9 @@ export type Login = Pick<Candidate, 'request' | 'conditions'>;
 
 const rivalsMax = 3;
 
+/** A small id is a key in most tables, and each attempt searches all of the data. */
+const userRowsMax = 20;
+
 /** An application looks up its user first, or directly after the session. */
 function userRowOf({ request, conditions }: Login): Lookup | undefined {
   const credentials = loginValuesOf(request);
@@ -44,7 +47,8 @@ function asSiblingUsers(candidate: Candidate): readonly HarvestedRequest[] {
   const { request, conditions, data } = candidate;
   const values = loginValuesOf(request);
   const searched = conditions.filter(({ value }) => values.some((each) => isSameValue(each, value)));
-  return [...searched, ...values.flatMap((value) => keysWith(value, data))].flatMap((row) => {
+  const rows = [...searched, ...values.flatMap((value) => keysWith(value, data))];
+  return rows.slice(0, userRowsMax).flatMap((row) => {
     const sibling = siblingOf(row, data);
     if (sibling === undefined) return [];
     return withLoginValues(withRow(candidate, row, sibling), (value) =>
