@@ -191,12 +191,13 @@ describe('a system that boots quickly', () => {
 describe('episodes leave enough time', () => {
   const space = { without: [], operations: ['compact'], replicas: ['n1'] };
 
-  test("for long runs of a single server's default workload", () => {
-    const workloads = ['register', 'set', 'counter', 'bank', 'queue', 'lock'];
-    const server = { ...space, sizes: [1], workloads, services: workloads.map((name) => [name]) };
-    const runs = search(systems['slow starts'], { rounds: 8, given: { nodes: 1 }, space: server });
-    const isLong = ({ spec }) => spec.schedule === undefined && (spec.rate * spec.timeLimitMs) / 1000 > 1000;
-    expect(runs.filter(isLong).filter(({ spec }) => spec.workload === 'register').length).toBeGreaterThan(25);
+  test('for long runs of a single database, of which some insert many rows', () => {
+    const server = { ...space, sizes: [1] };
+    const given = { nodes: 1, workload: 'list-append' };
+    const runs = search(systems['slow starts'], { rounds: 8, given, space: server });
+    const long = runs.filter(({ spec }) => spec.schedule === undefined && (spec.rate * spec.timeLimitMs) / 1000 > 1000);
+    expect(long.length).toBeGreaterThan(30);
+    expect(new Set(long.map(({ spec }) => specOptions(spec).maxWritesPerKey))).toEqual(new Set([4, undefined]));
   });
 
   test("for the last situations of a cluster's first series", () => {

@@ -6,12 +6,16 @@ import type { Strategy } from '../scheduler/strategy.ts';
 import { trimmed, withCommonSize } from '../scheduler/trimming.ts';
 import { presets, type SimulatedBudget } from '../space/presets.ts';
 import { chooseProgramRun } from '../space/program-settings.ts';
+import { isTransactional, withChosenOptions } from '../space/settings.ts';
 import { exceedsTolerance, spaceOfTurn } from '../space/tolerant-workloads.ts';
 import type { ProgramContext } from './context.ts';
 import type { Mutator } from './mutator.ts';
 
 /** The factor by which a growing preset gets longer in each rotation, its limit, and the factor of its weight once it has grown. */
 const growth = { perRotation: 4, max: 16, ofWeight: 4 };
+
+/** With the usual keys, nearly every write is an update, but a database detects the conflicts of new rows in other ways. */
+const shortLivedKeys = { keyCount: 3, maxWritesPerKey: 4 };
 
 interface Share {
   readonly budget: SimulatedBudget;
@@ -77,13 +81,11 @@ class PresetRuns implements Strategy {
     const { periods } = starts;
     const rotations = Math.floor(number / Math.ceil(this.#share.weight));
     const budget = this.#grown(rotations);
-    const own = spaceOfTurn(space, rotations);
-    const { workload } = own.base;
-    // Long runs are few, so a target with many services would seldom give one to its main workload.
-    const takesDefault = this.#grows && rotations > 0 && number % 2 === 0 && own.workloads.includes(workload);
-    const services = takesDefault ? [[workload]] : own.services;
+    const racesInserts = this.#grows && rotations > 0 && number % 2 === 0;
     const choose = (): TestSpec => {
-      const spec = chooseProgramRun(random, { ...own, services }, budget, rotations === 0);
+      const plain = chooseProgramRun(random, spaceOfTurn(space, rotations), budget, rotations === 0);
+      const spec =
+        racesInserts && isTransactional(plain.workload) ? withChosenOptions(plain, shortLivedKeys, space.base) : plain;
       return periods?.scaled(spec) ?? spec;
     };
     if (budget.faults !== undefined) return { ...choose(), seed: random.below(2 ** 31) };
