@@ -11,8 +11,14 @@ export function harvestNoticesOf({ cases, variables, usesSqlite }: Harvest<unkno
   const lists: readonly (readonly [string, readonly string[]])[] = [
     ['the server gets these variables from the suite, unless you set them in the target', Object.keys(taken)],
     ["the server keeps the target's values of these variables, which the suite changes", overruled],
-    ['the server does not get these variables of the suite, which may select its database, address, or mode', withheld],
-    ["if these overridden dependencies or guards refuse a request, the server uses their tests' results", restored],
+    [
+      'the server does not get these variables of the suite, which may select its database, address, mode, or locking',
+      withheld,
+    ],
+    [
+      "if these overridden dependencies or guards refuse a request without reading data, the server uses their tests' results and skips their remaining checks",
+      restored,
+    ],
   ];
   return [
     ...(usesSqlite ? ["the suite uses SQLite, so ftest converts its rows for the target's database"] : []),

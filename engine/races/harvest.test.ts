@@ -254,15 +254,16 @@ describe.skipIf(!canSimulate)('a harvest', () => {
   );
 
   test.skipIf(!python).each([
-    ['flask', ['flask', '--app', 'project', 'run']],
-    ['fastapi', ['uvicorn', 'project:app']],
-  ])('of %s replays its route', async (name, start) => {
+    ['flask', ['flask', '--app', 'project', 'run'], []],
+    ['fastapi', ['uvicorn', 'project:app'], ['POST /counters (got 403 instead of 200)']],
+  ])('of %s replays its route', async (name, start, refused) => {
     const target = targetOf([python, '-B', '-m', ...start, '--host', '0.0.0.0', '--port', '3000'], postgres, {
       PYTHONPATH: fixture(name),
     });
     const command = `COUNTERS=on ${python} -B -m pytest -p no:cacheprovider ${fixture(`${name}/project.py`)}`;
-    const { counts, pairs } = await search(target, command, onlyRecording);
-    expect(counts).toMatchObject({ routesHarvested: 1, routesReplayed: 1 });
+    const { counts, pairs, gaps } = await search(target, command, onlyRecording);
+    expect(counts).toMatchObject({ routesHarvested: 1 + refused.length, routesReplayed: 1 });
+    expect(subjectsOf({ gaps }, 'not-replayed')).toEqual(refused);
     expect(pairs[0].tests).toEqual([expect.stringContaining('project.py::test_add')]);
   });
 

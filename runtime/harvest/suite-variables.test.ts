@@ -10,8 +10,11 @@ test("keeps the values of most requests, but not those of the user's shell", () 
 test("takes only the application's variables that the target does not set", () => {
   const taken = { JWT_SECRET: 'test', API_PREFIX: '/api' };
   const withheld = {
+    ATOMIC_REQUESTS: '0',
+    BROKER_URL: 'memory://',
     CELERY_EAGER: '1',
     DB_NAME: 'a',
+    DISABLE_LOCKS: '1',
     ENVIRONMENT: 'test',
     PORT: '1',
     STORE: 'sqlite://',

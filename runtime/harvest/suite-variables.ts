@@ -35,8 +35,14 @@ const selectsMode = (name: string, value: string): boolean =>
   /^(?:(?:RAILS|RACK|APP)_ENV|DJANGO_(?:SETTINGS_MODULE|CONFIGURATION))$|(?:^|_)TEST(?:ING|_MODE)?$/.test(name) ||
   (/(?:^|_)(?:ENV|ENVIRONMENT|MODE|STAGE|PROFILE|CONFIG|SETTINGS)(?:_|$)/.test(name) && /test/i.test(value));
 
+/** A suite may turn off a protection that production has, and the server would then have races that production does not. */
+const configuresConcurrency = (name: string): boolean =>
+  /(?:^|_)(?:ATOMIC|AUTO_?COMMIT|ISOLATION|TRANSACTION(?:S|AL)?|(?:RED)?LOCK(?:S|ING)?|MUTEX|IDEMPOTENCY|CONCURRENCY|POOL|THREADS|WORKERS|CACHES?)(?:_|$)/i.test(
+    name,
+  );
+
 const configuresQueue = (name: string): boolean =>
-  /^(?:CELERY|DRAMATIQ|HUEY|RQ)_|ALWAYS_EAGER|QUEUE_ADAPTER/.test(name);
+  /(?:^|_)(?:CELERY|DRAMATIQ|HUEY|RQ|SIDEKIQ|BROKER|QUEUES?|EAGER|INLINE)(?:_|$)/i.test(name);
 
 /** Counts the requests that have had each value of each variable. */
 export class VariableCounts {
@@ -70,7 +76,9 @@ export function chooseVariables(ofSuite: Variables, ofTarget: Variables): SuiteV
     (name) =>
       ofSuite[name]!.length > valueLengthMax ||
       (hasWorkers && configuresQueue(name)) ||
-      [locatesDatabase, locatesSuite, selectsMode].some((applies) => applies(name, ofSuite[name]!)),
+      [locatesDatabase, locatesSuite, selectsMode, configuresConcurrency].some((applies) =>
+        applies(name, ofSuite[name]!),
+      ),
   );
   const taken = others.filter((name) => !withheld.includes(name)).map((name) => [name, ofSuite[name]!]);
   return { taken: Object.fromEntries(taken), overruled, withheld };

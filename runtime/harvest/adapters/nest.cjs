@@ -1,5 +1,6 @@
 // Records what the overridden guards of NestJS add to a request that they admit, and restores that for single requests.
 // The server's own guard runs first, because it may take a lock without which the application would have a race.
+// Its refusal is kept if it may be based on stored data, such as a used token or the role of a user who has really logged in.
 
 const { readFileSync } = require('node:fs');
 const { createRequire } = require('node:module');
@@ -98,6 +99,20 @@ function guardsOf(request) {
   return JSON.parse(text, (_, value) => (value?.$date ? new Date(value.$date) : value)).guards;
 }
 
+/** Runs a guard. It cannot have asked a database unless it has waited for the event loop. */
+async function outcomeOf(activate) {
+  let hasWaited = false;
+  const timer = setImmediate(() => {
+    hasWaited = true;
+  });
+  const [{ value: isAdmitted, reason: error }] = await Promise.allSettled([activate()]);
+  clearImmediate(timer);
+  return { isAdmitted, error, hasWaited };
+}
+
+/** The requests whose user comes from a test. GraphQL runs the guards of one request several times. */
+const withTestUser = new WeakSet();
+
 function replay({ GuardsConsumer: { prototype } }) {
   const { tryActivate } = prototype;
   prototype.tryActivate = function (guards, args, instance, callback, type) {
@@ -106,9 +121,13 @@ function replay({ GuardsConsumer: { prototype } }) {
     const activate = (some) => tryActivate.call(this, some, args, instance, callback, type);
     const restored = (guard, fields) => ({
       async canActivate() {
-        const isAdmitted = await activate([guard]).catch((error) => {
-          if (contentionStatuses.includes(error?.getStatus?.())) throw error;
-        });
+        const hasRealUser = Boolean(request.user) && !withTestUser.has(request);
+        const { isAdmitted, error, hasWaited } = await outcomeOf(() => activate([guard]));
+        if (!isAdmitted && (hasWaited || hasRealUser || contentionStatuses.includes(error?.getStatus?.()))) {
+          if (error !== undefined) throw error;
+          return false;
+        }
+        if (fields.user && !(isAdmitted && request.user)) withTestUser.add(request);
         for (const [key, value] of Object.entries(fields)) if (!isAdmitted || !request[key]) request[key] = value;
         return true;
       },

@@ -84,7 +84,11 @@ test.skipIf(!runners)("extends Mocha's timeout, and runs only the wanted tests",
 const nestApplication = `
 const { Controller, HttpException, Module, Post, Req, UseGuards, mixin } = require('@nestjs/common');
 const Login = mixin(class Login {
-  canActivate(context) { throw new HttpException('refused', Number(context.getArgs()[0].query.status ?? 401)); }
+  async canActivate(context) {
+    const { status = 401, usedToken } = context.getArgs()[0].query;
+    if (usedToken) await new Promise(setImmediate);
+    throw new HttpException('refused', Number(status));
+  }
 });
 class Orders { create({ user }) { return user.name + user.born.getUTCFullYear(); } }
 Req()(Orders.prototype, 'create', 0);
@@ -110,7 +114,8 @@ test.skipIf(!runners)(
       'server.js': `${nestApplication}
       require('@nestjs/core').NestFactory.create(Shop, { logger: false }).then(clientOf).then(async (client) => {
         const send = (path) => client.post(path).set('X-Ftest-Context', 'a');
-        console.log([(await send('/')).text, (await send('/?status=409')).status, (await client.post('/')).status].join());
+        const refused = [await send('/?status=409'), await send('/?usedToken=1'), await client.post('/')];
+        console.log([(await send('/')).text, ...refused.map(({ status }) => status)].join());
       });`,
     });
     symlinkSync(runners, `${cwd}/node_modules`);
@@ -120,7 +125,7 @@ test.skipIf(!runners)(
     const [{ values }, , { context }] = [...new AdapterLogs(logs).read()].map(([, event]) => event);
     expect(values.SHOP).toBe('open');
     const env = { FTEST_HARVEST_CONTEXTS: folderWith({ a: JSON.stringify(context) }) };
-    expect((await run(['--require', `${adapters}/nest.cjs`, 'server.js'], env)).stdout).toBe('ann1970,409,401');
+    expect((await run(['--require', `${adapters}/nest.cjs`, 'server.js'], env)).stdout).toBe('ann1970,409,401,401');
   },
 );
 

@@ -32,6 +32,16 @@ def add(counter: int, amount: int = Body(embed=True), user=Depends(current_user)
     connection.execute(f"UPDATE counters SET total = total + {amount} WHERE id = {counter}")
 
 
+def quota(connection=Depends(database)):
+    if connection.execute("SELECT id FROM counters").fetchall():
+        raise HTTPException(403)
+
+
+@app.post("/counters", dependencies=[Depends(quota)])
+def create(connection=Depends(database)):
+    connection.execute("INSERT INTO counters VALUES (8, 0, 'ann')")
+
+
 def test_add():
     from fastapi.testclient import TestClient
 
@@ -40,3 +50,5 @@ def test_add():
     connection.execute("INSERT INTO counters VALUES (7, 100, 'ann')")
     app.dependency_overrides = {database: lambda: connection, current_user: lambda: User("ann")}
     assert TestClient(app).post("/counters/7", json={"amount": 5}).status_code == 200
+    app.dependency_overrides[quota] = lambda: None
+    assert TestClient(app).post("/counters").status_code == 200

@@ -2,7 +2,8 @@
 Records the values of FastAPI's dependency overrides, and restores them for single requests.
 
 The server's own dependency runs first, because it may take a lock without which the application would have a race.
-The test's value is used only if that dependency fails, or returns None or False.
+The test's value is used only if that dependency fails, or returns None or False, without using a database.
+A refusal that is based on stored data, such as a used token, may be the application's protection against a race.
 """
 
 import collections
@@ -12,7 +13,7 @@ import inspect
 import sys
 import types
 
-from . import portable_values, protocol
+from . import portable_values, protocol, statement_counts
 
 # With these statuses, a dependency refuses a request because of other requests.
 CONTENTION_STATUSES = (409, 423, 429)
@@ -79,10 +80,15 @@ def record(module):
     _around_routes(module, solve_route)
 
 
+class MissingParameter(Exception):
+    """The request lacks a valid parameter for a dependency, which therefore has not run."""
+
+
 class RestoredRequest:
     def __init__(self, solve, arguments, context):
         self.solve = solve
         self.arguments = arguments
+        self.statements = statement_counts.start()
         dependencies = _dependencies_of(arguments["dependant"])
         self.session_dependency = dependencies.get(context["sessionDependency"])
         self.overrides = {
@@ -96,12 +102,20 @@ class RestoredRequest:
         return await self.solve(**{**self.arguments, **changes, "dependency_overrides_provider": provider})
 
     async def own_value_of(self, dependency, **changes):
-        """Runs the server's dependency. Returns None if the request lacks one of its parameters."""
+        """Runs the server's dependency. Raises its error, or MissingParameter."""
         named = copy.copy(dependency)
         named.name = "value"
         others = {call: each for call, each in self.overrides.items() if call != dependency.call}
         solved = await self.solve_with(others, dependant=type(dependency)(dependencies=[named]), **changes)
-        return (solved[0] if isinstance(solved, tuple) else solved.values).get("value")
+        values = solved[0] if isinstance(solved, tuple) else solved.values
+        if "value" not in values:
+            raise MissingParameter
+        return values["value"]
+
+    def uses_earlier_value(self, dependency):
+        """Whether it gets the result of a dependency that has already run, such as a user's row."""
+        solved = [key[0] for key, value in self.arguments["dependency_cache"].items() if not _is_session(value)]
+        return any(each.call in solved for each in _dependencies_of(dependency).values())
 
     async def load_row(self, cls, key):
         from fastapi import HTTPException
@@ -117,12 +131,15 @@ class RestoredRequest:
         from fastapi import BackgroundTasks, Response
 
         async def override(response: Response, tasks: BackgroundTasks):
+            unrelated = 0 if self.uses_earlier_value(dependency) else self.statements.count
             try:
                 value = await self.own_value_of(dependency, response=response, background_tasks=tasks)
-                if value is not None and value is not False:
+                if self.statements.count > unrelated or (value is not None and value is not False):
                     return value
+            except MissingParameter:
+                pass
             except Exception as error:
-                if getattr(error, "status_code", None) in CONTENTION_STATUSES:
+                if self.statements.count > unrelated or getattr(error, "status_code", None) in CONTENTION_STATUSES:
                     raise
             cache = self.arguments["dependency_cache"]
             for key in [key for key in cache if key[0] == dependency.call]:
