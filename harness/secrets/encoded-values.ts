@@ -36,7 +36,8 @@ function maskEscaped(word: string, mask: Mask): string {
   return word;
 }
 
-// V8 overflows its stack if `{8,}` matches several megabytes, but not if `*` does.
+// V8 overflows its stack if `{8,}` matches several megabytes, but not if `*` does. So does `+` once a process has compiled many patterns.
+const words = /\S\S*/g;
 const hexDigits = /[\da-f]{12}[\da-f]*/gi;
 const base64Digits = /[\w+/-]{8}[\w+/-]*={0,2}/g;
 
@@ -55,7 +56,7 @@ export const withEncodings =
   (mask: Mask): Mask =>
   (text) => {
     const masked = mask(text);
-    const unescaped = escapeStart.test(masked) ? masked.replace(/\S+/g, (word) => maskEscaped(word, mask)) : masked;
+    const unescaped = escapeStart.test(masked) ? masked.replace(words, (word) => maskEscaped(word, mask)) : masked;
     return unescaped
       .replace(base64Digits, (digits) => (isOrdinaryWord(digits) ? digits : maskEncoded(digits, 'base64', mask)))
       .replace(hexDigits, (digits) => maskEncoded(digits, 'hex', mask));
