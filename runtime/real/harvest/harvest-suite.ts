@@ -15,7 +15,7 @@ import { AdapterLogs } from './adapter-logs.ts';
 import { DatabaseListeners } from './database-listeners.ts';
 import { settingsOf } from './database-ports.ts';
 import { type EndedSuite, withIsolation } from './isolation/isolation.ts';
-import { migratedTemplate } from './logins/postgres-admitter.ts';
+import { templateVariablesOf } from './logins/postgres-admitter.ts';
 import { withTlsVariables } from './logins/tls.ts';
 import { RequestCollector } from './request-collector.ts';
 import { schemasOf } from './sqlite-requests.ts';
@@ -66,17 +66,6 @@ async function writeAdapters(folder: string): Promise<void> {
   }
 }
 
-/** Offers the migrated database to the test runner, unless a schema or a script may have added rows that its tests do not expect. */
-function templateVariablesOf({ system }: HarvestSetting): Readonly<Record<string, string>> {
-  const isOnlyMigrated = Object.values(system.databases ?? {}).some(
-    (each) =>
-      each.kind === 'postgres' &&
-      each.schema === undefined &&
-      each.migrate?.some((word, at, words) => /(?:\.py|django(?:-admin)?)$/.test(word) && words[at + 1] === 'migrate'),
-  );
-  return isOnlyMigrated ? { FTEST_HARVEST_TEMPLATE: migratedTemplate } : {};
-}
-
 function outputsOf({ isolation, announce }: DatabasesSetting, databases: readonly TemporaryDatabase[]): HarvestOutputs {
   const { files, omitted } = isolation.changedFiles(servedFilesMax);
   let omissionNotice: string | undefined;
@@ -118,7 +107,7 @@ async function runSuite(
 
   // A server of Rails' preloader would have neither the adapter nor this network.
   const given = {
-    ...templateVariablesOf(setting),
+    ...templateVariablesOf(setting.system),
     ...withTlsVariables(setting.folder),
     DISABLE_SPRING: '1',
     ...setting.variables,

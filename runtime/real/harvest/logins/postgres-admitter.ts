@@ -2,9 +2,21 @@
 
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { usingPostgres } from '../../../../harness/sql/postgres-client.ts';
+import type { ContainerSystem } from '../../../../harness/systems/container-system.ts';
 import { type Admit, inDatabase } from './login.ts';
 
-export const migratedTemplate = 'ftest_migrated';
+const migratedTemplate = 'ftest_migrated';
+
+/** Offers the migrated database to the test runner, unless a schema or a script may have added rows that its tests do not expect. */
+export function templateVariablesOf(system: ContainerSystem): Readonly<Record<string, string>> {
+  const isOnlyMigrated = Object.values(system.databases ?? {}).some(
+    (each) =>
+      each.kind === 'postgres' &&
+      each.schema === undefined &&
+      each.migrate?.some((word, at, words) => /(?:\.py|django(?:-admin)?)$/.test(word) && words[at + 1] === 'migrate'),
+  );
+  return isOnlyMigrated ? { FTEST_HARVEST_TEMPLATE: migratedTemplate } : {};
+}
 
 /**
  * Gives the migrated objects to the current user, because a suite may reset its database with DROP OWNED. REASSIGN OWNED
