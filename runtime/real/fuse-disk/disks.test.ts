@@ -24,6 +24,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { seeds } from '../../../dev/testing/cases.ts';
+import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { randomStream } from '../../../harness/support/random.ts';
 import type { NodeDisk } from '../../disk/node-disk.ts';
 import { type Labels, newRunLabels, runLabel } from '../../os/labels.ts';
@@ -271,10 +272,9 @@ describe.skipIf(lack !== undefined)('the disk server', () => {
   /** Returns the mount point of a run's disks and the pid of their server. */
   function find(run: string): { readonly folder: string; readonly pid: number } {
     const folder = join(tmpdir(), `ftest-disks-${run}`);
-    const ids = readdirSync('/proc').filter((name) => {
-      const commandLine = `/proc/${name}/cmdline`;
-      return /^\d+$/.test(name) && existsSync(commandLine) && readFileSync(commandLine, 'utf8').includes(folder);
-    });
+    // Any other process may exit meanwhile.
+    const commandLineOf = (pid: string) => orUndefined(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8'), 'any');
+    const ids = readdirSync('/proc').filter((name) => /^\d+$/.test(name) && commandLineOf(name)?.includes(folder));
     return { folder, pid: Number(ids[0]) };
   }
 
