@@ -28,7 +28,7 @@ export function selectCases(names: readonly string[]): readonly BugCase[] {
 
 export function readArguments() {
   const text = { type: 'string' } as const;
-  const ofSearch = { seeds: text, limit: text, shrink: text, build: text, without: text };
+  const ofSearch = { seeds: text, limit: text, shrink: text, build: text, without: text, store: text };
   const options = { ...ofSearch, only: text, first: text, record: text, results: text, compare: text };
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
   const { seeds = '1,2,3', limit, shrink = '0', only, first, build = root, results = defaultResultsFile } = values;
@@ -45,6 +45,7 @@ export function readArguments() {
     shrinkS: seconds.parse(shrink, '--shrink'),
     build: resolve(build),
     without: values.without,
+    store: values.store && resolve(values.store),
     label: values.record,
     comparedLabel: values.compare,
     resultsFile: resolve(results),

@@ -11,7 +11,7 @@ import type { Symptoms } from './bug-symptoms.ts';
 import { root } from './measured.ts';
 import { writeOpaqueProject } from './opaque/project.ts';
 import { applyPatch, buildPatched, type Patch, readPatches } from './patches.ts';
-import { affectedReleases, clusterFileBugs, tunedServerBugs } from './server-bugs.ts';
+import { affectedReleases, clusterFileBugs, newestReleases, tunedServerBugs } from './server-bugs.ts';
 
 export interface PreparedVersion {
   readonly options: SearchRequest['options'];
@@ -162,7 +162,12 @@ const realTimeCases = realTimeServers.map((name): BugCase => {
 const simulatedCases = affectedReleases.flatMap(({ target, release, config, bugs }) => {
   const options = { target, runtime: 'sim', ...(config && { config: join(root, config) }) };
   const affected = { ...server(release, options), symptoms: bugs };
-  return Object.keys(bugs).map((name): BugCase => ({ ...serverCase(name, affected, options), group: 'simulated' }));
+  const newest = newestReleases[target];
+  // Without a symptom to look for, the search goes on after each finding, and lists them all.
+  const fixed = newest && { fixed: { ...server(newest, options), symptoms: {} } };
+  return Object.keys(bugs).map(
+    (name): BugCase => ({ ...serverCase(name, affected, options), ...fixed, group: 'simulated' }),
+  );
 });
 
 /** The benchmark never builds these servers, because they have no releases in a registry. */

@@ -87,11 +87,11 @@ export class Measurement {
     prepared: PreparedVersion,
     folder: string,
   ): Promise<BugResult[]> {
-    const { label, without, shrinkS, resultsFile } = this.#args;
+    const { label, without, shrinkS, store, resultsFile } = this.#args;
     const build = prepared.build ?? this.#args.build;
     const options = { ...prepared.options, ...(without !== undefined && { without }) };
     const request = { build, options, wanted: [...ids.keys()], symptoms: version.symptoms, seed, limitS, shrinkS };
-    const { found, unmatched, notes, problem, ...effort } = await search(request, folder);
+    const { found, unmatched, notes, problem, ...effort } = await search({ ...request, store }, folder);
     // An interrupted search is not a miss.
     this.#signal.throwIfAborted();
     const results = [...ids].map(

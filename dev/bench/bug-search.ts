@@ -21,6 +21,8 @@ export interface SearchRequest {
   readonly limitS: number;
   /** The time limit for shrinking. At 0, nothing is shrunk, explained, or stored. */
   readonly shrinkS: number;
+  /** The folder that keeps the schedules of findings. By default they are deleted. */
+  readonly store?: string | undefined;
 }
 
 export interface Effort {
@@ -74,7 +76,7 @@ class MeasuredSearch {
       ...this.#effort(),
       found: Object.fromEntries(this.#found),
       unmatched: [...this.#unmatched.values()],
-      notes: this.#notes.map((note) => note.replace(` --store ${store}`, '')),
+      notes: this.#notes.map((note) => (request.store ? note : note.replace(` --store ${store}`, ''))),
       problem,
     };
   }
@@ -118,7 +120,7 @@ class MeasuredSearch {
 
   #observe(event: Library.ProgressEvent): void {
     if (event.type === 'found') this.#record(event.finding);
-    if (event.type === 'reproducible' && symptoms === undefined) this.#notes.push(event.reproduce);
+    if (event.type === 'reproducible' && (symptoms === undefined || request.store)) this.#notes.push(event.reproduce);
     if (event.type === 'search') this.#runs = event.snapshot.shortRuns + event.snapshot.longRuns;
     if (event.type !== 'searched') return;
     this.#runs = event.progress.shortRuns + event.progress.longRuns;
@@ -145,9 +147,9 @@ class MeasuredSearch {
   }
 }
 
-const store = mkdtempSync(join(tmpdir(), 'ftest-bugs-'));
+const store = request.store ?? mkdtempSync(join(tmpdir(), 'ftest-bugs-'));
 try {
   console.log(JSON.stringify(await new MeasuredSearch().run(store)));
 } finally {
-  rmSync(store, { recursive: true, force: true });
+  if (request.store === undefined) rmSync(store, { recursive: true, force: true });
 }

@@ -57,16 +57,39 @@ export const comparisonTables = (results: Results, label: string): readonly stri
     .map((shared) => totalsTable(shared));
 
 function labelsTable(results: Results): string {
-  const fields = ['commit', 'without', 'seed', 'limitS'] as const;
+  const fields = ['commit', 'seed', 'limitS'] as const;
   const rows = labelsOf(results).map((label) => [
     label,
     ...fields.map((field) => distinct(withLabel(results, label).map((each) => each[field])).join(', ')),
   ]);
-  return markdownTable([['label', 'commit', 'turned off', 'seeds', 'limits in CPU seconds'], ...rows]);
+  return markdownTable([['label', 'commit', 'seeds', 'limits in CPU seconds'], ...rows]);
 }
 
 /** Leaves out the measurements that turn a mechanism off. */
 const ofWholeSearch = (results: Results): Results => results.filter(({ without }) => without === undefined);
+
+/** The label of the whole search with which the others are compared. */
+const currentLabel = 'after';
+
+/** Compares each measurement that turns a mechanism off with the whole search, on the searches that both have. */
+export function mechanismsTable(results: Results): string {
+  const partial = results.filter(({ without }) => without !== undefined);
+  const rows = [...groupBy(partial, ({ label }) => label)].map(([label, [first]]) => {
+    const shared = atEqualCpuTime(results, currentLabel, label);
+    const counts = [label, currentLabel].map((each) => describeCount(withLabel(shared, each)));
+    return [code(first!.without!), ...counts];
+  });
+  return markdownTable([['turned off', 'found', 'found by the whole search'], ...rows]);
+}
+
+function fixedVersionsTable(results: Results): string {
+  const rows = results.flatMap(({ id, limitS, runs, found, checker, unmatched = [] }) => {
+    const checkers = found ? [checker!] : distinct(unmatched.map((each) => each.checker));
+    const name = /^fixed\/(\S+)/.exec(id)?.[1];
+    return name === undefined ? [] : [[name, `${limitS}`, `${runs}`, checkers.map(code).join(', ') || 'none']];
+  });
+  return markdownTable([['release', 'CPU seconds', 'runs', 'checkers with a finding'], ...rows.sort()]);
+}
 
 function missesTable(results: Results): string {
   const misses = groupBy(
@@ -106,6 +129,9 @@ export function bugsPart(name: string): string | undefined {
   if (name === 'bugs-excluded') return exclusionList();
   if (name === 'bugs-servers') return serversTable(ofWholeSearch(results));
   if (results.length === 0) return 'No results are recorded.';
-  if (name === 'bugs-misses') return missesTable(ofWholeSearch(results));
-  return name === 'bugs-totals' ? `${labelsTable(results)}\n\n${totalsTable(results, describeCount)}` : undefined;
+  if (name === 'bugs-mechanisms') return mechanismsTable(results);
+  if (name === 'bugs-fixed') return fixedVersionsTable(readResults());
+  const whole = ofWholeSearch(results);
+  if (name === 'bugs-misses') return missesTable(whole);
+  return name === 'bugs-totals' ? `${labelsTable(whole)}\n\n${totalsTable(whole, describeCount)}` : undefined;
 }

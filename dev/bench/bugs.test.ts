@@ -7,9 +7,9 @@ import { selectCases } from './bug-arguments.ts';
 import { bugCases, halfOf, idOf } from './bug-cases.ts';
 import { isConclusive, readResults } from './bug-results.ts';
 import { bugOf } from './bug-symptoms.ts';
-import { atEqualCpuTime } from './bug-tables.ts';
+import { atEqualCpuTime, mechanismsTable } from './bug-tables.ts';
 import { root } from './measured.ts';
-import { tunedServerBugs } from './server-bugs.ts';
+import { newestReleases, tunedServerBugs } from './server-bugs.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ftest-bugs-test-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -51,6 +51,21 @@ test('labels are compared on their common searches, at the lower limit', () => {
     { label: 'new', id: other, seed: 1, limitS: 60, found: true, cpuS: 1 },
   ];
   expect(atEqualCpuTime(results, 'old', 'new')).toMatchObject([{ found: true }, { found: false, limitS: 30 }]);
+});
+
+test('a search without a mechanism is compared with the whole search on the same bugs', () => {
+  const [first, second, third] = bugCases.map(idOf);
+  const search = { seed: 1, limitS: 30, cpuS: 10 };
+  const results = [
+    ...[first, second, third].map((id) => ({ ...search, id, label: 'after', found: true })),
+    ...[first, second].map((id) => ({ ...search, id, label: 'no walks', without: 'walks', found: id === first })),
+  ];
+  expect(mechanismsTable(results)).toMatch(/`walks` +\| 1 of 2 +\| 2 of 2/);
+});
+
+test('the bugs of one server share its newest release as their fixed version', () => {
+  const names = selectCases(['simulated', 'etcd']).map(({ fixed }) => fixed.name);
+  expect(new Set(names)).toEqual(new Set([`etcd-${newestReleases.etcd.version} sim`]));
 });
 
 test('a miss is repeated only with a higher limit, or if its search failed', () => {

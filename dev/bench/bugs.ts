@@ -57,7 +57,7 @@ async function measure(args: BugArguments): Promise<boolean> {
   const fixed: BugResult[] = [];
   if (args.only !== 'fixed') for (const task of affectedTasks(args)) affected.push(...(await measurement.run(task)));
   if (args.only !== 'affected') for (const task of fixedTasks(args)) fixed.push(...(await measurement.run(task)));
-  const valid = fixed.filter(({ found, problem }) => !found && !problem);
+  const valid = fixed.filter(({ found, unmatched, problem }) => !found && !unmatched && !problem);
   if (affected.length > 0) console.log(`\n${totalsTable(affected)}`);
   if (fixed.length > 0) console.log(`\nfixed: ${valid.length} of ${fixed.length} searches were valid`);
   return valid.length === fixed.length && affected.every(({ found, problem }) => found && !problem);

@@ -139,6 +139,13 @@ export const affectedReleases: readonly AffectedRelease[] = [
   },
 ];
 
+/** The newest release of each target. It takes the place of the fixed ones, and is searched for false alarms. */
+export const newestReleases: Readonly<Record<string, Release>> = {
+  etcd: builtEtcd('3.7.5'),
+  nats: nats('2.15.4'),
+  zookeeper: maven('zookeeper', '3.10.0'),
+};
+
 /** The bugs of each cluster file in dev/track-record/clusters/. */
 export const clusterFileBugs: Readonly<Record<string, Symptoms>> = {
   abhijeetgupta55: { 'abhijeetgupta55-overlapping-log': { checkers: outage, faults: crashes } },
