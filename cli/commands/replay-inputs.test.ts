@@ -45,3 +45,19 @@ describe.each([
     expect(JSON.parse(old.stdout)).not.toHaveProperty('changedInputs');
   });
 });
+
+test('a replay that differs in another working folder names both folders', async () => {
+  const files = {
+    'server.cjs': `require('node:http').createServer((_, reply) => setTimeout(() => reply.end(), process.cwd().length)).listen(80);`,
+    'ftest.config.mjs': configFor({}).replace(
+      'async () => {}',
+      "async ({ url }) => void (await fetch(url('app', '/')))",
+    ),
+  };
+  const first = folderWith(files);
+  const second = folderWith(files, `${first}/longer`);
+  await ftestHere(['app', '--runtime', 'sim', '--seed', '1', '--no-report'], { cwd: first, oneCore: true });
+  const replayIn = (cwd) => ftestHere(['replay', `${first}/store/latest`], { cwd, oneCore: true });
+  expect((await replayIn(first)).stdout).toMatch(/^identical/);
+  expect((await replayIn(second)).stdout).toContain(`recorded in ${first}, replayed in ${second}`);
+});

@@ -53,7 +53,7 @@ function describe(results: ReplayResults): string {
   if (difference !== null && recorded !== replaying) {
     notes.push('a seed determines the history only within one build: replay with the build that recorded the run');
   }
-  notes.push(...describeProcessors(results));
+  notes.push(...describeProcessors(results), ...describeWorkingFolders(results));
   if (code?.recorded.node !== code?.replaying.node) {
     notes.push(`recorded on Node ${code?.recorded.node}, replayed on Node ${code?.replaying.node}`);
   }
@@ -106,6 +106,16 @@ function describeProcessors({ processors, difference }: ReplayResults): readonly
     `replay it on ${recorded}, or search again here; findings of races and tests with hold do not depend on a seed`,
   ];
   return [`recorded on ${recorded}, replayed on ${replaying}`, ...(difference === null ? [] : consequence)];
+}
+
+function describeWorkingFolders({ workingFolders, difference }: ReplayResults): readonly string[] {
+  if (difference === null || workingFolders === undefined) return [];
+  const { recorded, replaying } = workingFolders;
+  if (recorded === replaying) return [];
+  return [
+    displayText(`recorded in ${recorded}, replayed in ${replaying}`),
+    'programs can see the path of the working folder, which can change their timing: replay it at the same path',
+  ];
 }
 
 const describeFiles = ({ files = 0, sha256 = '' } = {}): string =>

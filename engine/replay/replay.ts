@@ -68,6 +68,8 @@ export interface ReplayResults {
   readonly code?: { readonly recorded: LoadedCode; readonly replaying: LoadedCode };
   /** The processors of both runs, as values of `process.arch`. Present only if the run has native programs. */
   readonly processors?: { readonly recorded: string; readonly replaying: string };
+  /** The working folders of both runs. Present only for simulated programs, if the stored run names its folder. */
+  readonly workingFolders?: { readonly recorded: string; readonly replaying: string };
   /** The files and listings that the programs used and that have changed. Absent if the run did not record them. */
   readonly changedInputs?: readonly ChangedInput[];
   /** The names of the images that have another digest now. Present only if the run had images. */
@@ -189,6 +191,9 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
     ...(code && run.results?.code && { code: { recorded: run.results.code, replaying: code } }),
     // The builds that did not store the processor ran native programs only on x86-64.
     ...(transcript && { processors: { recorded: run.processor ?? 'x64', replaying: process.arch } }),
+    ...(run.workingFolder !== undefined && {
+      workingFolders: { recorded: run.workingFolder, replaying: process.cwd() },
+    }),
     ...(changedInputs && { changedInputs }),
     ...(run.results?.images && { changedImages: changedImages.map(([name]) => name) }),
     ...(servers &&

@@ -112,6 +112,7 @@ export function createStoredRun(spec: TestSpec, options: StoreOptions, { command
     spec: maskedSpec(spec),
     versions: { ftest: version, ...(build && { build }), node: process.versions.node },
     processor: process.arch,
+    ...(spec.simulator !== undefined && { workingFolder: process.cwd() }),
     commandLine: maskSecrets(commandLine ?? reproduceCommand(spec)),
     startedAt: new Date().toISOString(),
   });

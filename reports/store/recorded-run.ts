@@ -16,6 +16,8 @@ export interface RunOrigin {
   readonly versions: { readonly ftest: string; readonly build?: string; readonly node: string };
   /** The value of `process.arch`, such as `x64` or `arm64`. It is absent in runs that older builds stored. */
   readonly processor?: string;
+  /** The absolute path, which simulated programs can see. It is absent in other runs, and in those that older builds stored. */
+  readonly workingFolder?: string;
   /** The command line, as a user would type it. */
   readonly commandLine: string;
   /** An ISO 8601 timestamp in UTC, with milliseconds. */

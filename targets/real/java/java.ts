@@ -43,13 +43,18 @@ export const jarVersion = (artifact: string) => ({
 interface JavaOptions {
   readonly classpath: string;
   readonly heapMb: number;
-  /** The folder for temporary files. */
+  /** The working folder, which also gets the temporary files. */
   readonly volume: string;
   /** A class data sharing archive, which halves startup time. Ignored if the file does not exist. */
   readonly archive?: string | undefined;
 }
 
-/** Returns a shell script that execs a Java program. It prefers the image's Java to the host's. */
+/**
+ * Returns a shell script that execs a Java program. It prefers the image's Java to the host's.
+ *
+ * The program must not see ftest's working folder. A JVM keeps that path in its heap and its log, so a simulated run would have other
+ * timing in another folder.
+ */
 export function javaCommand(main: string, { classpath, heapMb, volume, archive }: JavaOptions): string {
   const options = [
     // Tuned for fast startup instead of peak performance.
@@ -59,5 +64,6 @@ export function javaCommand(main: string, { classpath, heapMb, volume, archive }
     `-Djava.io.tmpdir=${volume}`,
   ];
   return `PATH=$PATH:${dirname(onPath('java') ?? '/')}
+cd ${volume} && unset OLDPWD
 exec java ${options.join(' ')} -cp "${classpath}" ${main}`;
 }
