@@ -17,6 +17,8 @@ export interface Period {
   readonly subjects: readonly string[];
   /** Whether an outage may have ended an operation early. */
   readonly isCutShort?: boolean;
+  /** Whether the activity ran once while the clients were silent, so that the period has only its own work. */
+  readonly isAlone?: boolean;
 }
 
 const periodNsMax = 3 * nsPerS;
@@ -36,7 +38,8 @@ const completedFaultsOf = (injected: readonly TimedFault[]): readonly TimedFault
  * An activity lasts until the next outage, or the end of its episode. It is left out if another activity or a stall overlaps it, because
  * its visits then say little about the next time.
  */
-export function periodsOf({ injected = [], episodeEndsNs = [], callHits = [] }: JobReport): readonly Period[] {
+export function periodsOf(report: JobReport): readonly Period[] {
+  const { injected = [], episodeEndsNs = [], callHits = [], nextOpsNs } = report;
   const faults = completedFaultsOf(injected);
   const outages = faults.filter(({ fault }) => victimOf(fault) !== undefined);
   const endsNs = [...episodeEndsNs, ...outages.map(({ at }) => at)];
@@ -47,7 +50,9 @@ export function periodsOf({ injected = [], episodeEndsNs = [], callHits = [] }: 
     const toNs = Math.min(at + periodNsMax, ...endsNs.filter((ns) => ns > at));
     const subjects = 'nodes' in fault ? fault.nodes : isolatedBefore(at);
     const isCutShort = fault.f === 'operate' && outages.some((outage) => outage.at === toNs);
-    return activity ? [{ activity, fromNs: at, toNs, subjects, isCutShort }] : [];
+    const isRepeated = fault.f === 'operate' && fault.everyMs > 0;
+    const isAlone = !isRepeated && nextOpsNs?.every((ns) => ns < at || ns >= toNs) === true;
+    return activity ? [{ activity, fromNs: at, toNs, subjects, isCutShort, isAlone }] : [];
   });
   const isUndisturbed = ({ activity, fromNs, toNs }: Period): boolean =>
     !all.some((other) => other.activity !== activity && other.fromNs < toNs && other.toNs > fromNs) &&

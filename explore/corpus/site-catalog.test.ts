@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { defaultSpec } from '../../harness/spec/spec.ts';
 import { randomStream } from '../../harness/support/random.ts';
 import { SiteCatalog } from './site-catalog.ts';
@@ -26,4 +26,40 @@ test('an interrupted operation is used only if no run has shown that operation',
   const interrupted = reportOf('fsync /c', [compaction, kill]);
   expect(sitesAfter(interrupted)).toEqual(['fsync /c']);
   expect(sitesAfter(first, interrupted, second)).toEqual(['fsync /a', 'fsync /b']);
+});
+
+describe('an operation that has run both under load and alone', () => {
+  const underLoad = { ...reportOf('fsync /log', [compaction]), nextOpsNs: [1.2e9] };
+  const alone = { ...reportOf('fsync /db', [compaction]), nextOpsNs: [] };
+  const withoutIo = { ...alone, sites: [] };
+
+  function catalogOf(...reports) {
+    const catalog = new SiteCatalog();
+    for (const report of reports) catalog.add(spec, report);
+    return catalog;
+  }
+
+  function sitesIn(catalog, isQuiet) {
+    const random = randomStream(1, 'test');
+    const choose = () => catalog.choose(random, { spec, hasDiskModel: false, isQuiet }, 'operate compact', true)?.site;
+    return [...new Set(Array.from({ length: 20 }, choose))].sort();
+  }
+
+  test('has only its own sites during a silence', () => {
+    expect(sitesIn(catalogOf(underLoad, alone), true)).toEqual(['fsync /db']);
+    expect(sitesIn(catalogOf(underLoad, alone), false)).toEqual(['fsync /db', 'fsync /log']);
+    expect(sitesIn(catalogOf(underLoad), true)).toEqual(['fsync /log']);
+  });
+
+  test('has no length if only the load has caused its I/O', () => {
+    expect(catalogOf(underLoad).lengthOf('operate compact')).toBe(1);
+    expect(catalogOf(underLoad, withoutIo).lengthOf('operate compact')).toBe(0);
+    expect(sitesIn(catalogOf(underLoad, withoutIo), true)).toEqual([undefined]);
+  });
+
+  test('is not alone if it is repeated', () => {
+    const repeated = { ...compaction, fault: { ...compaction.fault, everyMs: 50 } };
+    const report = { ...reportOf('fsync /other', [repeated]), nextOpsNs: [] };
+    expect(sitesIn(catalogOf(alone, report), true)).toEqual(['fsync /db']);
+  });
 });

@@ -41,6 +41,8 @@ interface Trace {
 interface PlannedRun {
   readonly spec: TestSpec;
   readonly hasDiskModel: boolean;
+  /** Whether its clients are silent during the activity. */
+  readonly isQuiet?: boolean;
 }
 
 const limits = { tracesPerActivity: 100, tracesPerRun: 3, sitesPerTrace: 100, visitsPerSite: 40 };
@@ -54,8 +56,8 @@ const tracesCompared = 6;
 const settingsOf = (spec: TestSpec): readonly number[] =>
   [spec.workload, `${spec.nodes > 1}`, ...targetOptionsOf(spec)].map(hashName);
 
-const keyOf = (activity: Activity, isSubject: boolean): string =>
-  isSubject && activity !== 'load' ? `${activity} of subject` : activity;
+const keyOf = (activity: Activity, isSubject: boolean, isAlone = false): string =>
+  `${activity}${isSubject && activity !== 'load' ? ' of subject' : ''}${isAlone ? ' alone' : ''}`;
 
 const visitCountOf = ({ sites }: Trace): number => sites.reduce((sum, { delaysMs }) => sum + delaysMs.length, 0);
 
@@ -75,7 +77,10 @@ const chooseSite = (random: Random, sites: readonly VisitedSite[]): VisitedSite 
 export type CatalogState = ReadonlyMap<string, Trace[]>;
 
 export class SiteCatalog {
-  /** The latest traces of each activity. Those of its subject are kept apart from those of the other nodes. */
+  /**
+   * The latest traces of each activity. Those of its subject are kept apart from those of the other nodes. So are those without load,
+   * because a failpoint at a visit that the load has caused would never fire during a silence.
+   */
   #traces = new Map<string, Trace[]>();
 
   save(): CatalogState {
@@ -99,8 +104,14 @@ export class SiteCatalog {
     );
     const keyed = periods.flatMap((period) =>
       nodeIdsOf(spec).flatMap((node) => {
+        const { activity, subjects, isAlone } = period;
         const trace = { ...common, node, sites: visitedIn(period, node, useful) };
-        return trace.sites.length === 0 ? [] : { key: keyOf(period.activity, period.subjects.includes(node)), trace };
+        const isSubject = subjects.includes(node);
+        // An empty trace without load shows that the activity has no I/O.
+        return [
+          ...(trace.sites.length > 0 ? [{ key: keyOf(activity, isSubject), trace }] : []),
+          ...(isAlone ? [{ key: keyOf(activity, isSubject, true), trace }] : []),
+        ];
       }),
     );
     for (const [key, ofRun] of groupBy(keyed, (each) => each.key)) {
@@ -113,20 +124,27 @@ export class SiteCatalog {
 
   /** Returns the most visits that the subject of an activity has made, or 0 if no run has shown any. */
   lengthOf(activity: Activity): number {
-    return Math.max(0, ...(this.#traces.get(keyOf(activity, true)) ?? []).map(visitCountOf));
+    return Math.max(0, ...this.#tracesOf(activity, true, true, () => true).map(visitCountOf));
+  }
+
+  #tracesOf(activity: Activity, isSubject: boolean, prefersAlone: boolean, fits: (trace: Trace) => boolean): Trace[] {
+    const fitting = (isAlone: boolean): Trace[] =>
+      (this.#traces.get(keyOf(activity, isSubject, isAlone)) ?? []).filter(fits);
+    const preferred = prefersAlone ? fitting(true) : [];
+    return preferred.length > 0 ? preferred : fitting(false);
   }
 
   /** Returns undefined if no run has shown a site. */
   choose(random: Random, run: PlannedRun, activity: Activity, isSubject: boolean): Place | undefined {
-    const traces = this.#traces
-      .get(keyOf(activity, isSubject))
-      ?.filter((each) => run.hasDiskModel || !each.hasDiskModel);
-    if (!traces?.length) return undefined;
+    const fits = ({ hasDiskModel }: Trace): boolean => run.hasDiskModel || !hasDiskModel;
+    const traces = this.#tracesOf(activity, isSubject, run.isQuiet === true, fits);
+    if (traces.length === 0) return undefined;
     const wanted = settingsOf(run.spec);
     const distanceOf = ({ settings }: Trace): number =>
       settings.length - 2 * settings.filter((each) => wanted.includes(each)).length;
     const drawn = Array.from({ length: tracesCompared }, () => random.pick(traces));
     const { node, sites } = drawn.reduce((closest, each) => (distanceOf(each) < distanceOf(closest) ? each : closest));
+    if (sites.length === 0) return undefined;
     const { delaysMs, ...site } = chooseSite(random, sites);
     if (activity === 'load')
       return { ...site, node, skip: random.below(Math.min(loadVisitsMax, delaysMs.length)), delayMs: 0 };

@@ -158,7 +158,8 @@ class EpisodePlanner {
     const shortestMs = (outage === undefined ? windowsMs.plain : windowsMs.afterOutage) + 2 * this.#stage.latencyMs;
     const [ownActivity] = ofOutage;
     const aimsOperations = ownActivity !== undefined && operations.length > 0 && random.chance(2, 3);
-    const place = aimsOperations ? this.#stage.catalog.choose(random, this.#stage, ownActivity, true) : undefined;
+    const run = { ...this.#stage, isQuiet: mix.isQuiet };
+    const place = aimsOperations ? run.catalog.choose(random, run, ownActivity, true) : undefined;
     const windowMs = (place?.delayMs ?? 0) + Math.max(shortestMs, ...failpoints.map(({ needsMs }) => needsMs));
     for (const { entryOf } of failpoints) script.add(entryOf(windowMs));
     // An operation needs a node that is ready, but no trigger fires during a start that waits.

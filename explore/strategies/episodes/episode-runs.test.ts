@@ -58,6 +58,15 @@ test('an operation is crashed at every visit of its site', () => {
   expect(new Set(crashes.map(({ skip = 0 }) => skip)).size).toBe(9);
 });
 
+test('single nodes get their own part of the cost, if the target can run alone', () => {
+  const weightOf = (strategies) => strategies.reduce((sum, { weight }) => sum + weight, 0);
+  const aloneIn = (strategies) => strategies.filter((each) => runsOf([each]).every(({ nodes }) => nodes === 1));
+  const [all, ofClusters] = [strategiesOf(), strategiesOf({}, { sizes: [3, 5] })];
+  expect(weightOf(aloneIn(all)) / weightOf(all)).toBeCloseTo(0.32);
+  expect(aloneIn(ofClusters)).toEqual([]);
+  expect(weightOf(ofClusters)).toBeCloseTo(weightOf(all));
+});
+
 test("the runs keep to the user's settings", () => {
   const given = { nodes: 3, workload: 'set', concurrency: 2, options: { 'target-option': 'snapshot-count=77' } };
   const specs = runsOf(strategiesOf({ ...given, nemesis: ['pause'] }));

@@ -67,13 +67,37 @@ function chooseKeys(random: Random, spec: TestSpec): OptionValues {
   return hasUniqueValues && random.chance(3, 4) ? { keyCount: 1 } : {};
 }
 
+/** Whether a member of the cluster can also run alone. */
+function runsAlone(space: SearchSpace): boolean {
+  const isSupported = space.sizes?.includes(1) ?? Boolean(space.operations?.length);
+  return isSupported && sizeNear(1, space) === 1 && sizeNear(usualSizeOf(space), space) > 1;
+}
+
+const usualSizeOf = (space: SearchSpace): number => preferredSizesOf(space)[0] ?? 3;
+
+/** A crash of a single node costs a seventh of one in a cluster. Those runs have their own share, because they would otherwise get little time. */
 export const episodeStrategies = (context: ProgramContext): readonly Strategy[] =>
-  families.map((family, index) => new EpisodeRuns(context, family, index));
+  families.flatMap((family, index) => {
+    const percent = runsAlone(context.space) ? family.singleNodePercent : 0;
+    const ofCluster = new EpisodeRuns(context, family, { stream: `${index}`, percent: 100 - percent, isAlone: false });
+    if (percent === 0) return ofCluster;
+    return [ofCluster, new EpisodeRuns(context, family, { stream: `${index} alone`, percent, isAlone: true })];
+  });
+
+/** The part of a family that one strategy makes. */
+interface Part {
+  /** Selects its random numbers. */
+  readonly stream: string;
+  readonly percent: number;
+  /** Whether its runs have a single node. */
+  readonly isAlone: boolean;
+}
 
 class EpisodeRuns implements Strategy {
   readonly name: Family['name'];
   readonly delay: number;
   readonly #family: Family;
+  readonly #part: Part;
   readonly #context: ProgramContext;
   readonly #random: Random;
   #series: Series | undefined;
@@ -81,12 +105,13 @@ class EpisodeRuns implements Strategy {
   /** The workloads of the next runs. */
   #workloads: string[] = [];
 
-  constructor(context: ProgramContext, family: Family, index: number) {
+  constructor(context: ProgramContext, family: Family, part: Part) {
     this.name = family.name;
     this.delay = family.delay * (context.space.replicas?.length ? 1 : delayFactorOfApplications);
     this.#family = family;
+    this.#part = part;
     this.#context = context;
-    this.#random = randomStream(context.space.base.seed, `episodes ${index}`);
+    this.#random = randomStream(context.space.base.seed, `episodes ${part.stream}`);
   }
 
   get whyUnavailable(): string | undefined {
@@ -102,7 +127,7 @@ class EpisodeRuns implements Strategy {
   }
 
   get weight(): number {
-    return this.#family.weightIn(this.#context);
+    return (this.#family.weightIn(this.#context) * this.#part.percent) / 100;
   }
 
   propose(): Candidate | undefined {
@@ -137,10 +162,8 @@ class EpisodeRuns implements Strategy {
     const random = this.#random;
     const { space } = this.#context;
     const { costs } = this.#context.starts.boots;
-    const [usual = 3] = preferredSizesOf(space);
-    const runsAlone = space.sizes?.includes(1) ?? Boolean(space.operations?.length);
-    const common = runsAlone && random.chance(this.#family.singleNodePercent, 100) ? 1 : usual;
-    const nodes = sizeNear(random.chance(1, 14) ? usual + 2 : common, space);
+    const usual = usualSizeOf(space);
+    const nodes = this.#part.isAlone ? 1 : sizeNear(random.chance(1, 14) ? usual + 2 : usual, space);
     const targetOption = [
       ...chooseTuning(random, space.tuningParameters, this.#family),
       ...chooseExploredOptions(random, space),

@@ -31,7 +31,7 @@ const stallsPerNodeMax = 4;
 
 function choosePlace(
   random: Random,
-  stage: EpisodeStage,
+  stage: EpisodeStage & Pick<Mix, 'isQuiet'>,
   kind: Failpoint,
   node: string,
   activity: Activity,
@@ -95,8 +95,9 @@ export function chooseFailpoints(
   const count = kind === 'stall' ? random.between(2, stallsPerNodeMax) : 1;
   // An error on every node at once could lose data in a correct system.
   const nodes = [subject, ...(kind === 'error' ? [] : others)].flatMap((node) => Array<string>(count).fill(node));
+  const run = { ...stage, isQuiet: mix.isQuiet };
   return nodes.flatMap((node) => {
-    const place = choosePlace(random, stage, kind, node, random.pick(activities), node === subject);
+    const place = choosePlace(random, run, kind, node, random.pick(activities), node === subject);
     if (place === undefined) return [];
     // The site of another role exists only there.
     const seenOn = escapedNode(place.node);

@@ -13,7 +13,7 @@ import { allowsWalks, chooseWalkStyle } from './walk-style.ts';
 export interface Family {
   readonly name: 'episodes' | 'walks';
   readonly delay: number;
-  /** The percentage of its runs that have a single node, if the target allows that. */
+  /** The percentage of its cost that goes to runs with a single node, if the target allows that. */
   readonly singleNodePercent: number;
   readonly diskModelPercent: number;
   /** The percentage of its runs in which every tuning parameter has its lowest value. */
