@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { historyOf } from '../../checkers/testing/history-of.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
-import { checkExits } from './node-exits.ts';
+import { checkExits, withLastExit } from './node-exits.ts';
 
 const roles = [
   { role: 'app', nodes: ['n1', 'n2'] },
@@ -59,4 +59,18 @@ test('mayExitWithout is advised only for an application whose database had a fau
   expect(check([exitOf('n1', 200)]).advice).toContain("mayExitWithout: ['db']");
   expect(check([exitOf('n1', 200)], [], 'n2').advice).toBeUndefined();
   expect(check([exitOf('cache1', 200)]).advice).toBeUndefined();
+});
+
+test('a failed recovery quotes the log of a node that has stayed down after an excused exit', () => {
+  const recovery = { valid: false, reason: 'no op completed' };
+  const exits = [
+    { node: 'n1', time: 1e9, excuse: 'disk-error', log: ['cannot sync'] },
+    { node: 'n1', time: 4e9, excuse: 'incomplete-writes', log: ['the log has a gap'] },
+  ];
+  const reasonWith = (...roles) => {
+    const changes = roles.map(([timeS, role]) => ({ node: 'n1', time: timeS * 1e9, role }));
+    return withLastExit(recovery, exits, changes).reason;
+  };
+  expect(reasonWith([2, 'follower'], [4.1, 'down'])).toEqual(mentioning('n1', '4.0 s', 'the log has a gap'));
+  expect(reasonWith([4, 'down'], [5, 'follower'])).toBe(recovery.reason);
 });

@@ -5,7 +5,7 @@ import { displayList, plural } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import { nsAsSeconds, nsPerMs } from '../../history/time-units.ts';
 import { quoteLog, quoteLogBriefly } from '../diagnostics/log-tail.ts';
-import type { DiskExcuse, ExcusedExit, NodeExit } from '../run/interfaces.ts';
+import type { DiskExcuse, ExcusedExit, NodeChange, NodeExit } from '../run/interfaces.ts';
 import type { Test } from '../spec/resolved-test.ts';
 import { databaseOfNode } from '../systems/databases.ts';
 
@@ -95,4 +95,24 @@ export function describeExcusedExits(exits: readonly ExcusedExit[] = []): readon
   const more = exits.length > listed.length ? `, and ${exits.length - listed.length} more` : '';
   const subject = exits.some(({ excuse }) => excuse === 'failed-call') ? 'Faults' : 'Disk faults';
   return [`${subject} excused ${plural(exits.length, 'exit')}: ${listed.join(', ')}${more}.`];
+}
+
+const quotedExitLengthMax = 400;
+
+/** Adds the log of a node that has stayed down after an excused exit to the reason of a failed recovery. No other verdict quotes it. */
+export function withLastExit(
+  recovery: Verdict,
+  exits: readonly ExcusedExit[],
+  changes: readonly NodeChange[],
+): Verdict {
+  const hasReturned = ({ node, time }: ExcusedExit): boolean =>
+    changes.some((change) => change.node === node && change.time > time && change.role !== 'down');
+  const last = exits.findLast((exit) => !hasReturned(exit));
+  if (last === undefined) return recovery;
+  const { node, time, log } = last;
+  const quote = quoteLog(log, 'its', quotedExitLengthMax);
+  return {
+    ...recovery,
+    reason: `${recovery.reason}; ${node} stayed down after its exit at ${nsAsSeconds(time, 1)}. ${quote}`,
+  };
 }

@@ -187,7 +187,7 @@ export interface RetriedStart {
 export type DiskExcuse = 'disk-error' | 'damaged-files' | 'incomplete-writes' | 'failed-call';
 
 /** An exit that is not a violation, because a disk fault had affected the node. */
-export interface ExcusedExit extends Pick<NodeExit, 'time' | 'node'> {
+export interface ExcusedExit extends Pick<NodeExit, 'time' | 'node' | 'log'> {
   readonly excuse: DiskExcuse;
 }
 

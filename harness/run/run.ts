@@ -16,7 +16,7 @@ import type { LogBuffer } from '../recording/log-buffer.ts';
 import type { RecordedMessages } from '../recording/message-log.ts';
 import { checkAssertions } from '../results/assertions.ts';
 import { ErrorsWithoutFaults } from '../results/errors-without-faults.ts';
-import { checkExits } from '../results/node-exits.ts';
+import { checkExits, withLastExit } from '../results/node-exits.ts';
 import { type Results, resultsOf } from '../results/results.ts';
 import { withCoverage } from '../scenarios/coverage.ts';
 import { maskSecrets } from '../secrets/secrets.ts';
@@ -235,7 +235,10 @@ function checkRun(test: Test, history: History, execution: Execution, interrupte
   if (invariants !== undefined) verdicts.invariants = invariants;
   if (execution.digests !== undefined)
     verdicts.convergence = withDigests(verdicts.convergence, execution.digests, execution.hasSettledApart);
-  if (verdicts.recovery?.valid === false) verdicts.recovery = withPositions(verdicts.recovery, execution.digests ?? []);
+  if (verdicts.recovery?.valid === false) {
+    const { digests = [], excusedExits = [], nodeChanges } = execution;
+    verdicts.recovery = withLastExit(withPositions(verdicts.recovery, digests), excusedExits, nodeChanges);
+  }
   if (execution.assertions !== undefined) {
     const verdict = checkAssertions(execution.assertions);
     verdicts.assertions = verdict;

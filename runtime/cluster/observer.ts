@@ -64,8 +64,9 @@ export class Observer {
     this.#journal.nodeChanged?.(change);
   }
 
-  exitExcused({ id: node, diskHealth: { excuse, hasLostPower } }: RealNode<unknown>): void {
-    if (excuse !== undefined && !hasLostPower) this.#excusedExits.push({ time: this.now(), node, excuse });
+  /** @param log The last lines of the node's log. */
+  exitExcused({ id: node, diskHealth: { excuse, hasLostPower } }: RealNode<unknown>, log: readonly string[]): void {
+    if (excuse !== undefined && !hasLostPower) this.#excusedExits.push({ time: this.now(), node, excuse, log });
   }
 
   observed(): Omit<Execution, 'duration'> {

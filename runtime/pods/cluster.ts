@@ -168,7 +168,7 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
 
   crashed(node: PodNode, code: number): void {
     if (this.#stopped) return;
-    if (node.isExcused) this.#observer.exitExcused(node);
+    if (node.isExcused) this.#observer.exitExcused(node, node.lastLines);
     else if (this.#hosting.handlesExit?.(node, code)) return;
     else if (this.hasStarted) this.#hosting.crashed?.(node, code);
     else if (!this.#hosting.retriesFirstStart?.(node, code))

@@ -261,7 +261,7 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
   }
 
   exitExcused(node: PipeNode): void {
-    this.#observer.exitExcused(node);
+    this.#observer.exitExcused(node, node.lastLines);
   }
 
   died(node: PipeNode): void {
