@@ -54,7 +54,8 @@ export const idOf = ({ group, target, name }: BugCase): string => `${group}/${ta
 const hashOf = (text: string): number => createHash('sha256').update(text).digest().readUInt32BE();
 
 /** Depends only on the name, so that a bug is in the same half in every group and target. */
-export const halfOf = ({ name }: BugCase): 'tuning' | 'held-out' => (hashOf(name) % 2 === 0 ? 'tuning' : 'held-out');
+export const halfOf = ({ name }: Pick<BugCase, 'name'>): 'tuning' | 'held-out' =>
+  hashOf(name) % 2 === 0 ? 'tuning' : 'held-out';
 
 /** Entries of the track record. A search in real time ends at its first finding, so each affected release appears only once. */
 const realTimeServers = ['postgres-serializable', 'etcd-14370', 'nats-6888', 'zookeeper-4925', 'zookeeper-4643'];
@@ -119,7 +120,8 @@ const opaque = (target: string, bug: string | Patch | null): Version => ({
 });
 
 function opaqueCase(target: string, name: string, bug: string | Patch): BugCase {
-  return { group: 'opaque', target, name, isTuned: false, affected: opaque(target, bug), fixed: opaque(target, null) };
+  const isTuned = halfOf({ name }) === 'tuning';
+  return { group: 'opaque', target, name, isTuned, affected: opaque(target, bug), fixed: opaque(target, null) };
 }
 
 /** The nemeses that only the state machines have. */

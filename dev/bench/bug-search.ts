@@ -139,8 +139,8 @@ class MeasuredSearch {
       if (!this.#hasFoundAll) this.#stop.abort();
       return;
     }
-    const isIgnored = options.keepGoing === true && hasHalfOpenConnection;
-    const bug = isIgnored ? undefined : bugOf(symptoms ?? { [wanted[0]!]: {} }, sighting);
+    if (options.keepGoing === true && hasHalfOpenConnection) return;
+    const bug = bugOf(symptoms ?? { [wanted[0]!]: {} }, sighting);
     if (bug === undefined) getOrInsert(this.#unmatched, `${checker} ${kind}`, () => finding);
     else if (wanted.includes(bug)) getOrInsert(this.#found, bug, () => finding);
     if (this.#hasFoundAll && (shrinkS === 0 || keepGoing)) this.#stop.abort();

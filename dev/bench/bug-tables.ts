@@ -82,13 +82,18 @@ export function mechanismsTable(results: Results): string {
   return markdownTable([['turned off', 'found', 'found by the whole search'], ...rows]);
 }
 
+function describeFindings({ found, checker, unmatched = [], problem }: BugResult): string {
+  if (problem !== undefined) return 'the search failed';
+  const checkers = found ? [checker!] : distinct(unmatched.map((each) => each.checker));
+  return checkers.map(code).join(', ') || 'none';
+}
+
 function fixedVersionsTable(results: Results): string {
-  const rows = results.flatMap(({ id, limitS, runs, found, checker, unmatched = [] }) => {
-    const checkers = found ? [checker!] : distinct(unmatched.map((each) => each.checker));
-    const name = /^fixed\/(\S+)/.exec(id)?.[1];
-    return name === undefined ? [] : [[name, `${limitS}`, `${runs}`, checkers.map(code).join(', ') || 'none']];
-  });
-  return markdownTable([['release', 'CPU seconds', 'runs', 'checkers with a finding'], ...rows.sort()]);
+  const prefix = 'fixed/';
+  const rows = withLabel(results, currentLabel)
+    .filter(({ id }) => id.startsWith(prefix))
+    .map((each) => [each.id.slice(prefix.length), `${each.limitS}`, `${each.runs}`, describeFindings(each)]);
+  return markdownTable([['version', 'CPU seconds', 'runs', 'checkers with a finding'], ...rows.sort()]);
 }
 
 function missesTable(results: Results): string {
