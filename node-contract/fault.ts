@@ -488,7 +488,7 @@ const faultTable: { readonly [Name in DisruptionName]: FaultDescriptor<keyof Fau
   'fail-call': {
     ...diskError,
     ...failpoint,
-    coveredBy: ['failed-fsync', 'eio'],
+    coveredBy: ['failed-fsync', 'eio', 'enospc', 'reset-connection'],
     syntax: [nodes, { is: 'errno?', field: 'error', word: 'with' }, skip, call],
     noun: 'failed call',
     effect: 'fails one system call',

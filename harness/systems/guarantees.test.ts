@@ -88,7 +88,7 @@ test.each([
   ['stop', ['kill']],
   ['stall', ['pause']],
   ['delay-connection', ['delay']],
-  ['fail-call', ['failed-fsync', 'eio']],
+  ['fail-call', ['failed-fsync', 'eio', 'enospc', 'reset-connection']],
 ])('%s is covered by its own name, or by all of %j', (fault, broader) => {
   const isCoveredBy = (under) => !isKnownLimitation([{ property: 'set', under }], 'set', [fault]);
   expect([[fault], broader, 'all', broader.slice(1)].map(isCoveredBy)).toEqual([true, true, true, false]);
