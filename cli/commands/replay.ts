@@ -108,13 +108,14 @@ function describeProcessors({ processors, difference }: ReplayResults): readonly
   return [`recorded on ${recorded}, replayed on ${replaying}`, ...(difference === null ? [] : consequence)];
 }
 
-function describeWorkingFolders({ workingFolders, difference }: ReplayResults): readonly string[] {
-  if (difference === null || workingFolders === undefined) return [];
+/** The programs of an image cannot see the folder. */
+function describeWorkingFolders({ workingFolders, difference, changedImages }: ReplayResults): readonly string[] {
+  if (difference === null || workingFolders === undefined || changedImages !== undefined) return [];
   const { recorded, replaying } = workingFolders;
   if (recorded === replaying) return [];
   return [
     displayText(`recorded in ${recorded}, replayed in ${replaying}`),
-    'programs can see the path of the working folder, which can change their timing: replay it at the same path',
+    'programs can see the path of the working folder, so their timing may differ: to rule that out, replay it at the same path',
   ];
 }
 

@@ -64,6 +64,7 @@ export function javaCommand(main: string, { classpath, heapMb, volume, archive }
     `-Djava.io.tmpdir=${volume}`,
   ];
   return `PATH=$PATH:${dirname(onPath('java') ?? '/')}
-cd ${volume} && unset OLDPWD
+cd ${volume} || exit
+unset OLDPWD
 exec java ${options.join(' ')} -cp "${classpath}" ${main}`;
 }
