@@ -88,6 +88,16 @@ describe.skipIf(findProgram('redis-server') === undefined)('with a queue', () =>
     expect(found(there)).toEqual(found(here));
   });
 
+  test('a search through the queue continues the corpus of one on this machine', async () => {
+    const fixed = ['--workload', 'register', '--time-limit', '1', '--nemesis', 'partition', '--nodes', '3'];
+    const line = ['explore', 'raft', ...fixed, '--rounds', '1', '--breadth', '1', '--continue', '--json', '--quiet'];
+    const here = told((await ftestHere(line, { cwd, oneCore: true })).stdout);
+    const there = told((await ftestHere([...line, '--queue', queue], { cwd, oneCore: true })).stdout);
+    const earlierRuns = here.progress.shortRuns + here.progress.longRuns;
+    expect(earlierRuns).toBeGreaterThan(0);
+    expect(there.corpus).toMatchObject({ earlierSearches: 1, earlierRuns, isStored: true });
+  });
+
   test('Ctrl-C does not wait for remote workers', async () => {
     let hasStopped = false;
     const line = [

@@ -18,7 +18,7 @@ export interface Period {
   /** Whether an outage may have ended an operation early. */
   readonly isCutShort?: boolean;
   /** Whether the activity ran once while the clients were silent, so that the period has only its own work. */
-  readonly isAlone?: boolean;
+  readonly isSilent?: boolean;
 }
 
 const periodNsMax = 3 * nsPerS;
@@ -51,8 +51,8 @@ export function periodsOf(report: JobReport): readonly Period[] {
     const subjects = 'nodes' in fault ? fault.nodes : isolatedBefore(at);
     const isCutShort = fault.f === 'operate' && outages.some((outage) => outage.at === toNs);
     const isRepeated = fault.f === 'operate' && fault.everyMs > 0;
-    const isAlone = !isRepeated && nextOpsNs?.every((ns) => ns < at || ns >= toNs) === true;
-    return activity ? [{ activity, fromNs: at, toNs, subjects, isCutShort, isAlone }] : [];
+    const isSilent = !isRepeated && nextOpsNs?.every((ns) => ns < at || ns >= toNs) === true;
+    return activity ? [{ activity, fromNs: at, toNs, subjects, isCutShort, isSilent }] : [];
   });
   const isUndisturbed = ({ activity, fromNs, toNs }: Period): boolean =>
     !all.some((other) => other.activity !== activity && other.fromNs < toNs && other.toNs > fromNs) &&

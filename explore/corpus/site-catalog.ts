@@ -56,8 +56,8 @@ const tracesCompared = 6;
 const settingsOf = (spec: TestSpec): readonly number[] =>
   [spec.workload, `${spec.nodes > 1}`, ...targetOptionsOf(spec)].map(hashName);
 
-const keyOf = (activity: Activity, isSubject: boolean, isAlone = false): string =>
-  `${activity}${isSubject && activity !== 'load' ? ' of subject' : ''}${isAlone ? ' alone' : ''}`;
+const keyOf = (activity: Activity, isSubject: boolean, isSilent = false): string =>
+  `${activity}${isSubject && activity !== 'load' ? ' of subject' : ''}${isSilent ? ' in silence' : ''}`;
 
 const visitCountOf = ({ sites }: Trace): number => sites.reduce((sum, { delaysMs }) => sum + delaysMs.length, 0);
 
@@ -104,13 +104,13 @@ export class SiteCatalog {
     );
     const keyed = periods.flatMap((period) =>
       nodeIdsOf(spec).flatMap((node) => {
-        const { activity, subjects, isAlone } = period;
+        const { activity, subjects, isSilent } = period;
         const trace = { ...common, node, sites: visitedIn(period, node, useful) };
         const isSubject = subjects.includes(node);
         // An empty trace without load shows that the activity has no I/O.
         return [
           ...(trace.sites.length > 0 ? [{ key: keyOf(activity, isSubject), trace }] : []),
-          ...(isAlone ? [{ key: keyOf(activity, isSubject, true), trace }] : []),
+          ...(isSilent ? [{ key: keyOf(activity, isSubject, true), trace }] : []),
         ];
       }),
     );
@@ -127,10 +127,10 @@ export class SiteCatalog {
     return Math.max(0, ...this.#tracesOf(activity, true, true, () => true).map(visitCountOf));
   }
 
-  #tracesOf(activity: Activity, isSubject: boolean, prefersAlone: boolean, fits: (trace: Trace) => boolean): Trace[] {
-    const fitting = (isAlone: boolean): Trace[] =>
-      (this.#traces.get(keyOf(activity, isSubject, isAlone)) ?? []).filter(fits);
-    const preferred = prefersAlone ? fitting(true) : [];
+  #tracesOf(activity: Activity, isSubject: boolean, prefersSilent: boolean, fits: (trace: Trace) => boolean): Trace[] {
+    const fitting = (isSilent: boolean): Trace[] =>
+      (this.#traces.get(keyOf(activity, isSubject, isSilent)) ?? []).filter(fits);
+    const preferred = prefersSilent ? fitting(true) : [];
     return preferred.length > 0 ? preferred : fitting(false);
   }
 

@@ -7,18 +7,20 @@ import { defaultSpec } from '../../../harness/spec/spec.ts';
 import { spaceOf } from '../../space/settings.ts';
 import { complete, contextOf } from '../testing/context.ts';
 import { episodeStrategies } from './episode-runs.ts';
+import { chooseFailpoints } from './failpoints.ts';
 
 const registry = createRegistry();
+const base = { ...defaultSpec('etcd', 'register', 1, 3), runtime: 'sim', simulator: 'node' };
+const compaction = { at: 1e9, fault: { f: 'operate', operation: 'compact', nodes: ['n1'] } };
 
 /** The corpus has one run, in which a compaction has synced nine times. */
 function strategiesOf(given = {}, fields = {}, name = 'episodes') {
-  const base = { ...defaultSpec('etcd', 'register', 1, 3), runtime: 'sim', simulator: 'node', ...given };
-  const space = spaceOf(base, new Set(Object.keys(given)), registry.targets.get('etcd'), registry, () => false);
+  const spec = { ...base, ...given };
+  const space = spaceOf(spec, new Set(Object.keys(given)), registry.targets.get('etcd'), registry, () => false);
   const context = contextOf({ ...space, ...fields });
-  const compaction = { at: 1e9, fault: { f: 'operate', operation: 'compact', nodes: ['n1'] } };
   const timesNs = { n1: Array.from({ length: 9 }, (_, i) => 1e9 + i * 1e7) };
   const sites = [{ name: 'fsync /db', kind: 'step', visits: [], faults: [], timesNs }];
-  complete(context, { spec: base }, { sites, injected: [compaction, compaction] });
+  complete(context, { spec }, { sites, injected: [compaction, compaction] });
   return episodeStrategies(context).filter((each) => each.name === name);
 }
 
@@ -101,4 +103,39 @@ test.each([
   [{}, { hasOwnLoad: true }, 'the workload makes its own load'],
 ])('with %j and %j, the strategy says why it is unavailable', (given, fields, reason) => {
   expect(strategiesOf(given, fields)[0].whyUnavailable).toBe(reason);
+});
+
+test('a silent episode has no failpoint at a site that only the load visits', () => {
+  const context = contextOf(spaceOf(base, new Set(), registry.targets.get('etcd'), registry, () => false));
+  const sites = [{ name: 'fsync /log', kind: 'step', visits: [], faults: [], timesNs: { n1: [1e8] } }];
+  complete(context, { spec: base }, { sites, injected: [compaction, compaction], nextOpsNs: [] });
+  const stage = { spec: base, nodes: ['n1'], peers: ['n1'], phaseMs: 1000, catalog: context.corpus.catalog };
+  const countWith = (isQuiet) => {
+    const mix = { failpoints: ['crash'], outages: [], crash: 'kill', isQuiet };
+    return chooseFailpoints(context.random, stage, mix, 'n1', ['operate compact']).length;
+  };
+  expect([false, true].map(countWith)).toEqual([1, 0]);
+});
+
+test('in a cluster with roles, a site that only one role visits gets its faults on that role', () => {
+  const roles = [
+    { role: 'gate', nodes: ['gate1'], hasClients: true, hasQuorum: false },
+    { role: 'store', nodes: ['store1', 'store2', 'store3'], hasClients: false, hasQuorum: true },
+  ];
+  const spec = { ...base, nodes: 4, nodeNames: roles.flatMap(({ nodes }) => nodes), roles };
+  const space = spaceOf(base, new Set(), registry.targets.get('etcd'), registry, () => false);
+  const context = contextOf({ ...space, base: spec, replicas: roles[1].nodes, operations: [] });
+  const siteOn = (node) => ({
+    name: `fsync /${node}`,
+    kind: 'step',
+    visits: [],
+    faults: [],
+    timesNs: { [node]: [1e8] },
+  });
+  complete(context, { spec }, { sites: ['gate1', 'store1'].map(siteOn), injected: [] });
+  const faults = runsOf(episodeStrategies(context), 12).flatMap(episodeFaultsOf);
+  const crashedAt = (site) =>
+    new Set(faults.flatMap(({ trigger, fault }) => (trigger === `io:${site}` ? fault.nodes : [])));
+  expect(crashedAt('fsync /gate1')).toEqual(new Set(['gate1']));
+  expect([...crashedAt('fsync /store1')]).toEqual(expect.arrayContaining(roles[1].nodes));
 });

@@ -79,9 +79,13 @@ const usualSizeOf = (space: SearchSpace): number => preferredSizesOf(space)[0] ?
 export const episodeStrategies = (context: ProgramContext): readonly Strategy[] =>
   families.flatMap((family, index) => {
     const percent = runsAlone(context.space) ? family.singleNodePercent : 0;
-    const ofCluster = new EpisodeRuns(context, family, { stream: `${index}`, percent: 100 - percent, isAlone: false });
+    const ofCluster = new EpisodeRuns(context, family, {
+      stream: `${index}`,
+      percent: 100 - percent,
+      isSingleNode: false,
+    });
     if (percent === 0) return ofCluster;
-    return [ofCluster, new EpisodeRuns(context, family, { stream: `${index} alone`, percent, isAlone: true })];
+    return [ofCluster, new EpisodeRuns(context, family, { stream: `${index} alone`, percent, isSingleNode: true })];
   });
 
 /** The part of a family that one strategy makes. */
@@ -90,7 +94,7 @@ interface Part {
   readonly stream: string;
   readonly percent: number;
   /** Whether its runs have a single node. */
-  readonly isAlone: boolean;
+  readonly isSingleNode: boolean;
 }
 
 class EpisodeRuns implements Strategy {
@@ -163,7 +167,7 @@ class EpisodeRuns implements Strategy {
     const { space } = this.#context;
     const { costs } = this.#context.starts.boots;
     const usual = usualSizeOf(space);
-    const nodes = this.#part.isAlone ? 1 : sizeNear(random.chance(1, 14) ? usual + 2 : usual, space);
+    const nodes = this.#part.isSingleNode ? 1 : sizeNear(random.chance(1, 14) ? usual + 2 : usual, space);
     const targetOption = [
       ...chooseTuning(random, space.tuningParameters, this.#family),
       ...chooseExploredOptions(random, space),

@@ -38,7 +38,9 @@ function choosePlace(
   isSubject: boolean,
 ): Place | undefined {
   const { catalog } = stage;
-  const place = catalog.choose(random, stage, activity, isSubject) ?? catalog.choose(random, stage, 'load', false);
+  const ofActivity = catalog.choose(random, stage, activity, isSubject);
+  // A site of the load is not visited during a silence.
+  const place = ofActivity ?? (stage.isQuiet ? undefined : catalog.choose(random, stage, 'load', false));
   const isSystemCall = place !== undefined && !place.isRequest && errorsOfCall(place.site).length > 0;
   const isAtSocket = kind !== 'crash' && (!isSystemCall || random.chance(1, 5));
   if (!isAtSocket) return place;
