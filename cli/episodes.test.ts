@@ -7,7 +7,7 @@ import { ftestHere } from './testing/here.ts';
 const cwd = temporaryFolder();
 
 // A set in a journal. Its vacuum has twelve steps, and a restart after the ninth or the tenth discards the journal.
-// A node also reports whether it has had a write since its last restart.
+// A node also reports whether it has had a write since its last restart, and counts its starts modulo 3.
 writeFileSync(
   join(cwd, 'server.cjs'),
   `const fs = require('node:fs');
@@ -16,8 +16,10 @@ const read = (name) => (fs.existsSync(pathOf(name)) ? fs.readFileSync(pathOf(nam
 const items = ['9', 'a'].includes(read('steps').at(-1)) ? [] : read('journal').split(',').filter(Boolean).map(Number);
 if (items.length === 0) fs.writeFileSync(pathOf('journal'), '');
 let isBehind = fs.existsSync(pathOf('steps'));
+fs.appendFileSync(pathOf('starts'), '.');
 const [journal, steps] = ['journal', 'steps'].map((name) => fs.openSync(pathOf(name), 'a'));
 require('node:http').createServer(({ url }, response) => {
+  if (url === '/started') return response.end(String(read('starts').length % 3));
   if (url === '/behind') return response.end(String(isBehind));
   if (url === '/vacuum') for (const step of '123456789abc') fs.writeSync(steps, step);
   else if (url !== '/') {
@@ -60,6 +62,8 @@ export default defineConfig({
       operations: [{ name: 'vacuum', summary: 'Cleans up.', run: (node, signal) => get(node, 'vacuum', signal) }],
     }),
     defineTarget({ ...pair, name: 'damaged' }),
+    defineTarget({ ...pair, name: 'stuck', digests: undefined, recoveryMs: 12_000, settled: async (nodes) => (await get(nodes[1], 'started')) < 2 }),
+    defineTarget({ ...pair, name: 'opaque', digests: () => Promise.reject(new Error('no checksums')) }),
     defineTarget({ ...pair, name: 'waiting', settled: async (nodes) => (await digests(nodes)).every(({ digest }) => digest === 'false') }),
   ],
 });`,
@@ -121,7 +125,25 @@ test('a custom workload sends every op that it makes', async () => {
 
 test('a replica that only waits for the next write is not a violation', async () => {
   const results = await run('waiting', restart('check'), [...repair, 'at 0.1 s check']);
-  expect(results).toMatchObject({ valid: true, outcomes: ['unsettled', 'settled'] });
+  expect(results).toMatchObject({ valid: true, checkers: { episodes: { episodes: 2 } } });
+  expect([results.outcomes[0], ...results.outcomes.slice(-2)]).toEqual(['unsettled', 'settled', 'settled']);
+});
+
+test('a replica that stays behind after a write ends the load, before a restart can repair it', async () => {
+  expect(await run('stuck', restart('end'), restart('check'))).toMatchObject({ valid: true });
+  const { valid, checkers } = await run('stuck', restart('check'), restart('check'));
+  expect(valid).toBe(false);
+  expect(checkers).toMatchObject({ recovery: { valid: false }, episodes: { valid: 'unknown', episodes: 1 } });
+});
+
+test('a check that compares no replicas is a warning', async () => {
+  const { warnings } = await run('opaque', restart('check'));
+  expect(warnings).toContainEqual(expect.stringMatching(/^1 of 1 check .* no checksums/));
+});
+
+test('a schedule whose aimed faults never fire is unknown', async () => {
+  const results = await run('journal', ['at 0 s send 3 ops', 'at 0 s kill n1 within 50 ms on io:rename']);
+  expect(results).toMatchObject({ valid: 'unknown', checkers: { episodes: { hasMissedAims: true } } });
 });
 
 test('a search finds the crash at a later visit, and shrinks it to a schedule that replays', async () => {

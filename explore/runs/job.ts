@@ -1,6 +1,6 @@
 /** A job of `explore`: a series of runs with the same settings and consecutive seeds. */
 
-import { worst } from '../../checkers/checker.ts';
+import { type Verdict, worst } from '../../checkers/checker.ts';
 import type { StatsVerdict } from '../../checkers/properties/stats.ts';
 import { isNodeFailure, ProgramNotStarted } from '../../harness/diagnostics/failures.ts';
 import type { ClusterBehaviour } from '../../harness/recording/cluster-behaviour.ts';
@@ -314,10 +314,13 @@ export function addRunError(errors: RunError[], error: RunError): void {
   if (errors.length < errorsMax && !errors.some((each) => kindOfError(each) === kindOfError(error))) errors.push(error);
 }
 
-/** No single run of a search has to cover everything, so `--strict` applies only to its errors. */
+/** No single run of a search has to cover everything, so `--strict` applies only to its errors, and its failpoints need not fire. */
 function withoutCoverageCheck(results: Results): Results {
-  const { strict, ...checkers } = results.checkers;
-  if (strict === undefined) return results;
+  const isOfCoverage = ([name, verdict]: [string, Verdict]): boolean =>
+    name === 'strict' || (name === 'episodes' && verdict.hasMissedAims === true);
+  const all = Object.entries(results.checkers);
+  if (!all.some(isOfCoverage)) return results;
+  const checkers = Object.fromEntries(all.filter((each) => !isOfCoverage(each)));
   return { ...results, checkers, valid: worst(Object.values(checkers).map(({ valid }) => valid)) };
 }
 

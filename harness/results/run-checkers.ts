@@ -2,6 +2,8 @@
 
 import type { Checker, Verdict } from '../../checkers/checker.ts';
 import { availability } from '../../checkers/properties/availability.ts';
+import { episodes } from '../../checkers/properties/episodes.ts';
+import { armsFailpoint } from '../../checkers/properties/fault-conditions.ts';
 import { faultsHappened, type RequestedNemesis } from '../../checkers/properties/faults.ts';
 import { recovery } from '../../checkers/properties/recovery.ts';
 import { thresholds } from '../../checkers/properties/thresholds.ts';
@@ -9,6 +11,7 @@ import { capitalize } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import { specOptions } from '../options/spec-options.ts';
 import { recoveryChecker } from '../run/recovery-phases.ts';
+import { episodeFaultsOf, type FaultEntry } from '../schedule/episodes/episode-syntax.ts';
 import { capabilitiesOf } from '../spec/capabilities.ts';
 import { countedNodesOf, hasFaults, nodeIdsOf, type RuntimeName, type TestSpec } from '../spec/spec.ts';
 import type { Nemesis, NemesisParts, Probe } from '../spec/test-parts.ts';
@@ -73,6 +76,15 @@ export function faultCheckers(
       : { ...verdict, reason: [verdict.reason, ...faultObstacles].join(': ') };
   };
   return [{ name: 'faults', check }];
+}
+
+/** The history does not show the trigger of a fault that hits other nodes. */
+const isAimed = ({ fault, trigger }: FaultEntry): boolean =>
+  armsFailpoint(fault.f) || (trigger !== undefined && 'nodes' in fault);
+
+export function episodeCheckers(spec: TestSpec): readonly Checker[] {
+  const count = spec.schedule?.episodes?.length;
+  return count === undefined ? [] : [episodes({ count, hasAimedFaults: episodeFaultsOf(spec).some(isAimed) })];
 }
 
 /** Turns an unknown verdict into a warning. A scenario often ends before a fault is due, or before it has hit anything. */

@@ -16,7 +16,7 @@ export interface Settle {
   readonly withinMs: number;
   /** The number of the episode that it ends, from 1. Such an op never fails. */
   readonly episode?: number;
-  /** Present in the completion of an episode's check. */
+  /** Present in the completion of an episode's check, if the target can report that it has settled. */
   readonly outcome?: 'settled' | 'unsettled' | 'diverged';
 }
 

@@ -12,6 +12,7 @@ import { specOptions } from '../options/spec-options.ts';
 import {
   asWarning,
   availabilityOf,
+  episodeCheckers,
   faultCheckers,
   faultObstacles,
   hasNodesFor,
@@ -174,6 +175,7 @@ export function resolveTest(input: TestSpec, registry: Registry): Test {
         ? [stats({ mustSucceed: system.kind === 'program' }), availabilityOf(spec, system)]
         : []),
       ...thresholdsOf(spec),
+      ...episodeCheckers(spec),
       ...faultCheckers(
         [...nemeses.map((each, i) => requestedNemesis(each, nemesisParts[i]!)), ...(scheduled?.requestedNemeses ?? [])],
         obstacles,

@@ -19,7 +19,7 @@ export interface ValidRun {
 /** Checkers that every run has. They examine the run and not the workload's property. */
 const generalCheckers: ReadonlySet<string> = new Set([
   ...['availability', 'convergence', 'determinism', 'faults', 'final-reads', 'invariants'],
-  ...['nodes', 'perf', 'recovery', 'stats', 'strict', 'thresholds'],
+  ...['episodes', 'nodes', 'perf', 'recovery', 'stats', 'strict', 'thresholds'],
 ]);
 
 /** The meaning of a valid verdict of the checkers that have no descriptor in checkers/properties. */

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { differingDigests } from '../../checkers/properties/convergence.ts';
 import type { Execution } from '../../harness/run/interfaces.ts';
 import type { Settle } from '../../harness/run/settling.ts';
+import { plural } from '../../history/display.ts';
 
 const pausesMs = { first: 20, max: 320 };
 
@@ -14,16 +15,16 @@ export interface CheckedSystem {
 }
 
 export interface EpisodeCheck {
-  readonly outcome: NonNullable<Settle['outcome']>;
-  /** The digests, if they show a violation. */
-  readonly divergence?: Partial<Execution>;
+  readonly outcome: Settle['outcome'];
+  /** The result of the comparison, if there was one. */
+  readonly comparison?: Partial<Execution>;
 }
 
 /** A system that does not settle has no violation, because a replica may only be waiting for the next write. */
 export async function checkEpisode(system: CheckedSystem, withinMs: number): Promise<EpisodeCheck> {
   const { hasSettled, compare, isOver } = system;
   // Digests need to be comparable only once the system has settled.
-  if (hasSettled === undefined) return { outcome: 'unsettled' };
+  if (hasSettled === undefined) return { outcome: undefined };
   const endMs = performance.now() + withinMs;
   let pauseMs = pausesMs.first;
   while (!(await hasSettled())) {
@@ -31,7 +32,19 @@ export async function checkEpisode(system: CheckedSystem, withinMs: number): Pro
     await sleep(pauseMs);
     pauseMs = Math.min(pausesMs.max, 2 * pauseMs);
   }
-  const divergence = await compare();
-  const hasDiverged = divergence.hasSettledApart || differingDigests(divergence.digests ?? []) !== undefined;
-  return hasDiverged ? { outcome: 'diverged', divergence } : { outcome: 'settled' };
+  const comparison = await compare();
+  const hasDiverged = comparison.hasSettledApart || differingDigests(comparison.digests ?? []) !== undefined;
+  return { outcome: hasDiverged ? 'diverged' : 'settled', comparison };
+}
+
+/** Whether a target with digests and several running replicas has returned fewer than two. */
+const hasFailed = ({ digests = [], withoutDigest = {} }: Partial<Execution>): boolean =>
+  digests.length < 2 && Object.values(withoutDigest).some((reason) => reason === 'failed' || reason === 'omitted');
+
+/** Returns a warning if some checks could not compare the replicas. */
+export function describeFailedChecks(checks: readonly EpisodeCheck[]): readonly string[] {
+  const failed = checks.flatMap(({ comparison }) => (comparison && hasFailed(comparison) ? comparison : []));
+  if (failed.length === 0) return [];
+  const count = `${failed.length} of ${plural(checks.length, 'check')} after an episode compared no replicas.`;
+  return [[count, ...(failed[0]!.remarks ?? [])].join(' ')];
 }

@@ -62,7 +62,7 @@ import { ClientCommand, clientLog } from './client-command.ts';
 import { CronNodes, cronPlanOf } from './cron-nodes.ts';
 import { bypassClosedPorts, DelayProxies } from './delay-proxies.ts';
 import { observeDigests } from './digests.ts';
-import { checkEpisode, type EpisodeCheck } from './episode-check.ts';
+import { checkEpisode, describeFailedChecks, type EpisodeCheck } from './episode-check.ts';
 import { FirstStarts } from './first-starts.ts';
 import { haproxyPorts, makeHaproxy } from './haproxy.ts';
 import { withoutInitialFiles } from './planned-files.ts';
@@ -133,7 +133,7 @@ export class SystemNodes implements Hosting {
   readonly #closing = new AbortController();
   #begunNs = 0;
   /** The digests with which the check of an episode has failed. */
-  #divergence: Partial<Execution> | undefined;
+  readonly #episodeChecks: EpisodeCheck[] = [];
 
   constructor(system: ContainerSystem, test: Test, maker: SystemMaker) {
     const { service, spec, targetOptions } = test;
@@ -347,6 +347,9 @@ export class SystemNodes implements Hosting {
     for (const exit of await this.#startRetries.permanentExits(this.#nodes, recoveryMs, this.#closing.signal))
       this.exits[this.exits.indexOf(exit)] = { ...exit, retry: { ...exit.retry!, isPermanent: true } };
     const nodeWarnings = [...(this.#firstStarts?.warnings ?? []), ...this.checkFiles()];
+    const divergence = this.#episodeChecks.find(({ outcome }) => outcome === 'diverged')?.comparison;
+    const comparison = divergence ?? (await this.#compareReplicas());
+    const remarks = [...(comparison.remarks ?? []), ...describeFailedChecks(this.#episodeChecks)];
     const termPolls = this.#nodes
       .flatMap((node) => node.termPolls)
       .sort((a, b) => a.time - b.time)
@@ -356,15 +359,16 @@ export class SystemNodes implements Hosting {
       ...this.preparedDatabases,
       ...(nodeWarnings.length > 0 && { nodeWarnings }),
       ...(this.#system.raftTerms && { termPolls }),
-      ...(this.#divergence ?? (await this.#compareReplicas())),
+      ...comparison,
+      ...(remarks.length > 0 && { remarks }),
     };
   }
 
   async checkEpisode(withinMs: number, isOver: () => boolean): Promise<EpisodeCheck['outcome']> {
     const system = { hasSettled: this.settled, compare: () => this.#compareReplicas(), isOver };
-    const { outcome, divergence } = await checkEpisode(system, withinMs);
-    this.#divergence ??= divergence;
-    return outcome;
+    const check = await checkEpisode(system, withinMs);
+    this.#episodeChecks.push(check);
+    return check.outcome;
   }
 
   #compareReplicas(): Promise<Partial<Execution>> {

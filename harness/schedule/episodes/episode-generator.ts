@@ -2,12 +2,14 @@
  * Performs the episodes of a schedule, one after another. They replace the steady load.
  *
  * The clock of an episode stands still while a fault is being injected, so an entry after `start n1` counts from the moment at which
- * n1 is ready. Each episode ends with a `settle` op. If that shows diverged replicas, or the system does not serve again, the load ends.
+ * n1 is ready. Each episode ends with a `settle` op. If that shows diverged replicas, or the system does not recover, the load ends.
  */
 
+import { notRecovered } from '../../../checkers/properties/episodes.ts';
 import type { Op } from '../../../history/op.ts';
 import { nsPerMs, nsPerS } from '../../../history/time-units.ts';
-import type { Context, Emission, Generator } from '../../generators/generator.ts';
+import type { Context, Emission, Generator, OpDraft } from '../../generators/generator.ts';
+import { phase } from '../../generators/ops.ts';
 import { askAgainAt, faultDraft } from '../../generators/undo-all.ts';
 import type { Settle } from '../../run/settling.ts';
 import { isFaultOp } from '../../spec/fault.ts';
@@ -22,7 +24,7 @@ import {
   victim,
 } from './episode-syntax.ts';
 
-/** A replica may need a further write to catch up, so a check does not wait for it any longer. */
+/** A replica may need a further write to catch up, so a check does not wait longer without one. */
 const settleMsMax = 5000;
 
 /** A fault for the leader waits this long for one, and then hits any node that has clients. */
@@ -36,7 +38,7 @@ const probePause = { nsMin: 20 * nsPerMs, shareOfOutage: 1 / 4 };
 
 export interface EpisodeSetting extends OpSource {
   readonly episodes: readonly Episode[];
-  /** The time after which a system that does not serve ends the load. */
+  /** The time after which a system that has not recovered ends the load. */
   readonly recoveryMs: number;
 }
 
@@ -130,8 +132,7 @@ class RunningEpisode implements Generator {
   }
 
   #end({ end }: EndEntry): Emission {
-    const value = { f: 'settle', withinMs: end === 'check' ? settleMsMax : 0, episode: this.#state.index + 1 };
-    return [{ process: 'nemesis', f: 'settle', value }, this];
+    return [settleDraft(this.#state.index + 1, end === 'check' ? settleMsMax : 0), this];
   }
 
   update(context: Context, event: Op): Generator {
@@ -143,10 +144,9 @@ class RunningEpisode implements Generator {
       const resumed = { startNs: startNs + context.time - busySinceNs, busySinceNs: undefined };
       return this.#with({ ...resumed, victimNode: victimNode ?? victimOf(event.value) });
     }
-    const { withinMs, outcome } = event.value as unknown as Settle;
+    const settle = event.value as unknown as Settle;
     const next = { setting, index: index + 1, clients, startNs: context.time };
-    if (outcome === 'diverged') return afterEpisodes;
-    return withinMs === 0 || outcome === 'settled' ? episodeAt(next) : untilServed(next, 'reads', context.time);
+    return settle.withinMs === 0 ? episodeAt(next) : afterCheck(next, settle, context.time);
   }
 
   #with(changes: Partial<EpisodeState>): RunningEpisode {
@@ -158,29 +158,72 @@ class RunningEpisode implements Generator {
   }
 }
 
+const settleDraft = (episode: number, withinMs: number): OpDraft => ({
+  process: 'nemesis',
+  f: 'settle',
+  value: { f: 'settle', withinMs, episode },
+});
+
+/**
+ * @param next The next episode. Its start is the end of the first check, from which the recovery time counts.
+ */
+function afterCheck(next: Position, { outcome }: Settle, nowNs: number): Generator {
+  if (outcome === 'diverged') return afterEpisodes;
+  if (outcome === 'settled') return episodeAt({ ...next, startNs: nowNs });
+  return untilServed(next, { kind: 'reads', probeNs: nowNs, isCheckedAgain: outcome === 'unsettled' });
+}
+
+interface Probing {
+  readonly kind: 'reads' | 'writes';
+  /** The earliest time of the next op. */
+  readonly probeNs: number;
+  /** Whether a further check follows the write. A later episode could otherwise repair a replica that is stuck. */
+  readonly isCheckedAgain: boolean;
+}
+
 /** Sends single ops until a write succeeds. A read must succeed first, if the workload has any, because a write could repair the damage. */
-function untilServed(next: Position, kind: 'reads' | 'writes', probeNs: number): Generator {
+function untilServed(next: Position, probing: Probing): Generator {
   const { setting, clients, startNs } = next;
   const { isRead, recoveryMs } = setting;
+  const { kind, probeNs, isCheckedAgain } = probing;
   return {
     op(context) {
       const outageNs = context.time - startNs;
-      if (outageNs > recoveryMs * nsPerMs) return null;
+      if (outageNs > recoveryMs * nsPerMs) return phase(notRecovered).op(context);
       if (context.time < probeNs) return [askAgainAt(probeNs), this];
       const laterNs = context.time + Math.max(probePause.nsMin, Math.round(probePause.shareOfOutage * outageNs));
       // Some systems serve no read until they have committed a write.
       const read = kind === 'reads' && outageNs < settleMsMax * nsPerMs && drawOp(clients, context, { kind }, setting);
       const drawn = read || drawOp(clients, context, { kind: 'writes' }, setting);
       if (drawn === undefined) return [askAgainAt(laterNs), this];
-      return [drawn[0], untilServed({ ...next, clients: drawn[1] }, kind, laterNs)];
+      return [drawn[0], untilServed({ ...next, clients: drawn[1] }, { ...probing, probeNs: laterNs })];
     },
     update(context, event) {
       const updated = { ...next, clients: clients.update(context, event) };
-      if (event.type !== 'ok') return untilServed(updated, kind, probeNs);
+      if (event.type !== 'ok') return untilServed(updated, probing);
+      if (isRead(event.f))
+        return untilServed(updated, { ...probing, kind: 'writes', probeNs: kind === 'reads' ? context.time : probeNs });
+      if (isCheckedAgain) return furtherCheck(updated, false);
       // One of the schedule's timed faults may be in progress.
       const busySinceNs = context.isFree('nemesis') ? undefined : context.time;
-      if (!isRead(event.f)) return episodeAt({ ...updated, startNs: context.time, busySinceNs });
-      return untilServed(updated, 'writes', kind === 'reads' ? context.time : probeNs);
+      return episodeAt({ ...updated, startNs: context.time, busySinceNs });
+    },
+  };
+}
+
+/** Repeats the check of the episode that precedes `next`. */
+function furtherCheck(next: Position, isRequested: boolean): Generator {
+  return {
+    op(context) {
+      if (isRequested || !context.isFree('nemesis')) return ['pending', this];
+      return [settleDraft(next.index, settleMsMax), furtherCheck(next, true)];
+    },
+    update(context, event) {
+      if (event.process !== 'nemesis')
+        return furtherCheck({ ...next, clients: next.clients.update(context, event) }, isRequested);
+      const settle = event.f === 'settle' ? (event.value as unknown as Settle) : undefined;
+      // Only the completion has an outcome.
+      return settle?.outcome === undefined ? this : afterCheck(next, settle, context.time);
     },
   };
 }
