@@ -125,7 +125,7 @@ test('a custom workload sends every op that it makes', async () => {
 
 test('a replica that only waits for the next write is not a violation', async () => {
   const results = await run('waiting', restart('check'), [...repair, 'at 0.1 s check']);
-  expect(results).toMatchObject({ valid: true, checkers: { episodes: { episodes: 2 } } });
+  expect(results).toMatchObject({ valid: true, checkers: { episodes: { ended: 2 } } });
   expect([results.outcomes[0], ...results.outcomes.slice(-2)]).toEqual(['unsettled', 'settled', 'settled']);
 });
 
@@ -133,7 +133,7 @@ test('a replica that stays behind after a write ends the load, before a restart 
   expect(await run('stuck', restart('end'), restart('check'))).toMatchObject({ valid: true });
   const { valid, checkers } = await run('stuck', restart('check'), restart('check'));
   expect(valid).toBe(false);
-  expect(checkers).toMatchObject({ recovery: { valid: false }, episodes: { valid: 'unknown', episodes: 1 } });
+  expect(checkers).toMatchObject({ recovery: { valid: false }, episodes: { valid: 'unknown', ended: 1 } });
 });
 
 test('a check that compares no replicas is a warning', async () => {
@@ -141,9 +141,13 @@ test('a check that compares no replicas is a warning', async () => {
   expect(warnings).toContainEqual(expect.stringMatching(/^1 of 1 check .* no checksums/));
 });
 
-test('a schedule whose aimed faults never fire is unknown', async () => {
-  const results = await run('journal', ['at 0 s send 3 ops', 'at 0 s kill n1 within 50 ms on io:rename']);
-  expect(results).toMatchObject({ valid: 'unknown', checkers: { episodes: { hasMissedAims: true } } });
+test('a schedule is unknown if one kind of its aimed faults never fires', async () => {
+  const stall = ['at 0 s stall n1 for 10 ms in "write"', 'at 0 s send 3 writes', 'at 0.1 s restore-calls'];
+  const vacuum = ['at 0 s operate vacuum n1 within 50 ms on io:write', 'at 0 s send 3 writes'];
+  expect(await run('journal', stall, vacuum)).toMatchObject({ valid: true });
+  const { valid, checkers } = await run('journal', stall, ['at 0 s kill n1 within 50 ms on io:rename']);
+  expect(valid).toBe('unknown');
+  expect(checkers.episodes.reason).toMatch(/: kill at "io:rename"$/);
 });
 
 test('a search finds the crash at a later visit, and shrinks it to a schedule that replays', async () => {

@@ -1,5 +1,6 @@
 /** Checks that the episodes of a schedule have taken place. Otherwise a pass would say less than the schedule suggests. */
 
+import { displayList } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import { fieldOf } from '../../history/value.ts';
 import type { Checker, Verdict } from '../checker.ts';
@@ -10,17 +11,25 @@ import { lineOfPhase } from './phases.ts';
 /** The phase that is recorded if the load ends because the system has not recovered after an episode. */
 export const notRecovered = 'not-recovered';
 
+const listedAimsMax = 3;
+
 export interface EpisodesVerdict extends Verdict {
   /** The number of episodes that have ended. */
-  readonly episodes: number;
-  /** Set if it is unknown only because none of the aimed faults has fired. */
+  readonly ended: number;
+  /** Set if it is unknown only because some kind of aimed fault has never fired. */
   readonly hasMissedAims?: true;
+}
+
+/** A fault that waits for a system call, or for a trigger on its own nodes. */
+export interface Aim {
+  readonly f: string;
+  /** The call or the trigger. */
+  readonly place: string;
 }
 
 export interface PlannedEpisodes {
   readonly count: number;
-  /** Whether a fault waits for a system call, or for a trigger on its own nodes. */
-  readonly hasAimedFaults: boolean;
+  readonly aims: readonly Aim[];
 }
 
 export const episodes = (planned: PlannedEpisodes): Checker => ({
@@ -28,15 +37,18 @@ export const episodes = (planned: PlannedEpisodes): Checker => ({
   check: (history) => checkEpisodes(history, planned),
 });
 
-function checkEpisodes(history: History, { count, hasAimedFaults }: PlannedEpisodes): EpisodesVerdict {
+function checkEpisodes(history: History, { count, aims }: PlannedEpisodes): EpisodesVerdict {
   const ended = lastEpisodeOf(history);
   if (lineOfPhase(history, notRecovered) !== undefined) {
     const reason = `the system did not recover within its recovery time after episode ${ended} of ${count}, so the load ended there`;
-    return { valid: 'unknown', reason, episodes: ended };
+    return { valid: 'unknown', reason, ended };
   }
-  if (!hasAimedFaults || hasAimedFault(history)) return { valid: true, episodes: ended };
-  const reason = 'no trigger or failpoint of the episodes fired, so those faults were not tested';
-  return { valid: 'unknown', reason, episodes: ended, hasMissedAims: true };
+  const fired = firedKindsOf(history);
+  const missed = [...new Set(aims.filter(({ f }) => !fired.has(f)).map(({ f, place }) => `${f} at "${place}"`))];
+  if (missed.length === 0) return { valid: true, ended };
+  const rest = missed.length > listedAimsMax ? [`${missed.length - listedAimsMax} more`] : [];
+  const reason = `these faults never fired, so they were not tested: ${displayList([...missed.slice(0, listedAimsMax), ...rest])}`;
+  return { valid: 'unknown', reason, ended, hasMissedAims: true };
 }
 
 function lastEpisodeOf(history: History): number {
@@ -46,7 +58,9 @@ function lastEpisodeOf(history: History): number {
   return Number(numbers.findLast((number) => number !== undefined) ?? 0);
 }
 
-/** The completion of a fault lists the triggers at which it has fired. */
-const hasAimedFault = (history: History): boolean =>
-  Object.keys(countFaults(history)).some(armsFailpoint) ||
-  history.nemesisLines().some((line) => fieldOf(history.value(line), 'moments') !== undefined);
+/** The completion of a fault lists the triggers at which it has fired as `moments`. */
+function firedKindsOf(history: History): ReadonlySet<string> {
+  const triggered = [...history.nemesisLines()].filter((line) => fieldOf(history.value(line), 'moments') !== undefined);
+  const failpoints = Object.keys(countFaults(history)).filter(armsFailpoint);
+  return new Set([...triggered.map((line) => history.f(line)), ...failpoints]);
+}

@@ -2,8 +2,7 @@
 
 import type { Checker, Verdict } from '../../checkers/checker.ts';
 import { availability } from '../../checkers/properties/availability.ts';
-import { episodes } from '../../checkers/properties/episodes.ts';
-import { armsFailpoint } from '../../checkers/properties/fault-conditions.ts';
+import { type Aim, episodes } from '../../checkers/properties/episodes.ts';
 import { faultsHappened, type RequestedNemesis } from '../../checkers/properties/faults.ts';
 import { recovery } from '../../checkers/properties/recovery.ts';
 import { thresholds } from '../../checkers/properties/thresholds.ts';
@@ -78,13 +77,15 @@ export function faultCheckers(
   return [{ name: 'faults', check }];
 }
 
-/** The history does not show the trigger of a fault that hits other nodes. */
-const isAimed = ({ fault, trigger }: FaultEntry): boolean =>
-  armsFailpoint(fault.f) || (trigger !== undefined && 'nodes' in fault);
+/** The history does not show the trigger of a fault that names no nodes. */
+function aimsOf({ fault, trigger }: FaultEntry): readonly Aim[] {
+  if ('call' in fault) return [{ f: fault.f, place: fault.call }];
+  return trigger !== undefined && 'nodes' in fault ? [{ f: fault.f, place: trigger }] : [];
+}
 
 export function episodeCheckers(spec: TestSpec): readonly Checker[] {
   const count = spec.schedule?.episodes?.length;
-  return count === undefined ? [] : [episodes({ count, hasAimedFaults: episodeFaultsOf(spec).some(isAimed) })];
+  return count === undefined ? [] : [episodes({ count, aims: episodeFaultsOf(spec).flatMap(aimsOf) })];
 }
 
 /** Turns an unknown verdict into a warning. A scenario often ends before a fault is due, or before it has hit anything. */
