@@ -333,6 +333,19 @@ export const entries: readonly Entry[] = [
     onFixed: noFix,
   },
   {
+    name: 'nats-refused-update',
+    kind: 'unreported',
+    title: 'NATS: a refused update is stored',
+    about: `A stream's leader is paused and replaced, but keeps its subscription, so both leaders get the next conditional update.
+      If the old one wakes before the new one has committed that update, the client first gets its reply, \`wrong last sequence\`.
+      The update is then stored, so a client that reads again and retries applies its change twice. \`explore\` found this in the
+      simulator, and the script confirms it without ftest and with default settings.`,
+    command: 'dev/track-record/testdata/nats-refused-update.mjs',
+    affected: nats('2.15.4'),
+    onAffected: '3 of 5 updates were refused and stored.',
+    onFixed: noFix,
+  },
+  {
     name: 'antietcd-stale-read',
     kind: 'unreported',
     title: 'antietcd: split brain and stale reads',
