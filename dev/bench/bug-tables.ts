@@ -74,6 +74,7 @@ const currentLabel = 'after';
 /** Compares each measurement that turns a mechanism off with the whole search, on the searches that both have. */
 export function mechanismsTable(results: Results): string {
   const partial = results.filter(({ without }) => without !== undefined);
+  if (partial.length === 0) return 'No such results are recorded.';
   const rows = [...groupBy(partial, ({ label }) => label)].map(([label, [first]]) => {
     const shared = atEqualCpuTime(results, currentLabel, label);
     const counts = [label, currentLabel].map((each) => describeCount(withLabel(shared, each)));

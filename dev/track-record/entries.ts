@@ -257,7 +257,7 @@ export const entries: readonly Entry[] = [
       does not start, but logs \`Committed proposal cached out of order\`.`,
     command: 'zookeeper --runtime namespace --schedule docs/examples/zookeeper-disk-error.yaml --seed 1',
     affected: maven('zookeeper', '3.9.6'),
-    onAffected: 'found in 1 of 1 runs, which took 220 s.',
+    onAffected: 'found in 1 of 1 runs, which took 220 s. The same schedule shows it on 3.10.0.',
     onFixed: noFix,
     simulated: {
       command: 'explore zookeeper --runtime sim --seed 1 --for 10m --keep-going',
