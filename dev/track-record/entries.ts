@@ -338,7 +338,7 @@ export const entries: readonly Entry[] = [
     title: 'NATS: a refused update is stored',
     about: `A stream's leader is paused and replaced, but keeps its subscription, so both leaders get the next conditional update.
       If the old one wakes before the new one has committed that update, the client first gets its reply, \`wrong last sequence\`.
-      The update is then stored, so a client that reads again and retries applies its change twice. \`explore\` found this in the
+      The update is then stored, so a client that reads again and retries may apply its change twice. \`explore\` found this in the
       simulator, and the script confirms it without ftest and with default settings.`,
     command: 'dev/track-record/testdata/nats-refused-update.mjs',
     affected: nats('2.15.4'),
