@@ -65,22 +65,30 @@ function labelsTable(results: Results): string {
   return markdownTable([['label', 'commit', 'seeds', 'limits in CPU seconds'], ...rows]);
 }
 
-/** Leaves out the measurements that turn a mechanism off. */
-const ofWholeSearch = (results: Results): Results => results.filter(({ without }) => without === undefined);
-
-/** The label of the whole search with which the others are compared. */
+/** The label of the present search. */
 const currentLabel = 'after';
 
-/** Compares each measurement that turns a mechanism off with the whole search, on the searches that both have. */
+/** The label of the searches with all mechanisms. They are of chosen bugs, so they stay out of the totals. */
+const allMechanismsLabel = 'whole';
+
+const ofWholeSearch = (results: Results): Results =>
+  results.filter(({ label, without }) => without === undefined && label !== allMechanismsLabel);
+
+/** Compares each measurement that turns mechanisms off with the one that still has the last of them, on the searches that both have. */
 export function mechanismsTable(results: Results): string {
   const partial = results.filter(({ without }) => without !== undefined);
-  if (partial.length === 0) return 'No such results are recorded.';
-  const rows = [...groupBy(partial, ({ label }) => label)].map(([label, [first]]) => {
-    const shared = atEqualCpuTime(results, currentLabel, label);
-    const counts = [label, currentLabel].map((each) => describeCount(withLabel(shared, each)));
-    return [code(first!.without!), ...counts];
+  const rows = [...groupBy(partial, ({ label }) => label)].flatMap(([label, [first]]) => {
+    const parts = first!.without!.split(',');
+    const others = parts.slice(0, -1);
+    const base =
+      others.length === 0 ? allMechanismsLabel : partial.find(({ without }) => without === `${others}`)?.label;
+    if (base === undefined) return [];
+    const shared = atEqualCpuTime(results, base, label);
+    const counts = [label, base].map((each) => describeCount(withLabel(shared, each)));
+    return [[code(parts.at(-1)!), others.map(code).join(', ') || 'none', ...counts]];
   });
-  return markdownTable([['turned off', 'found', 'found by the whole search'], ...rows]);
+  if (rows.length === 0) return 'No such results are recorded.';
+  return markdownTable([['mechanism', 'also turned off', 'found without it', 'found with it'], ...rows]);
 }
 
 function describeFindings({ found, checker, unmatched = [], problem }: BugResult): string {

@@ -57,10 +57,12 @@ test('a search without a mechanism is compared with the whole search on the same
   const [first, second, third] = bugCases.map(idOf);
   const search = { seed: 1, limitS: 30, cpuS: 10 };
   const results = [
-    ...[first, second, third].map((id) => ({ ...search, id, label: 'after', found: true })),
+    ...[first, second, third].map((id) => ({ ...search, id, label: 'whole', found: true })),
     ...[first, second].map((id) => ({ ...search, id, label: 'no walks', without: 'walks', found: id === first })),
+    { ...search, id: first, label: 'neither', without: 'walks,stall', found: false },
   ];
-  expect(mechanismsTable(results)).toMatch(/`walks` +\| 1 of 2 +\| 2 of 2/);
+  expect(mechanismsTable(results)).toMatch(/`walks` +\| none +\| 1 of 2 +\| 2 of 2/);
+  expect(mechanismsTable(results)).toMatch(/`stall` +\| `walks` +\| 0 of 1 +\| 1 of 1/);
 });
 
 test('the bugs of one server share its newest release as their fixed version', () => {
