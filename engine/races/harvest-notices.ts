@@ -3,8 +3,8 @@
 import type { Harvest } from '../../harness/harvest/harvest.ts';
 import { displayList, displayText } from '../../history/display.ts';
 
-export function harvestNoticesOf({ cases, variables, usesSqlite }: Harvest<unknown>): readonly string[] {
-  const { taken = {}, overruled = [], withheld = [] } = variables ?? {};
+export function harvestNoticesOf({ cases, variables, usesSqlite, server }: Harvest<unknown>): readonly string[] {
+  const { taken, overruled, withheld } = variables;
   const restored = cases
     .flatMap(({ requests }) => requests)
     .flatMap(({ context }) => Object.keys(context.overrides ?? context.guards ?? {}));
@@ -12,8 +12,8 @@ export function harvestNoticesOf({ cases, variables, usesSqlite }: Harvest<unkno
     ['the server gets these variables from the suite, unless you set them in the target', Object.keys(taken)],
     ["the server keeps the target's values of these variables, which the suite changes", overruled],
     [
-      'the server does not get these variables of the suite, which may select its database, address, mode, or locking',
-      withheld,
+      'the server gets these variables of the suite only if it asks for them, because they may select its database, address, mode, or locking',
+      Object.keys(withheld),
     ],
     [
       "if these overridden dependencies or guards refuse a request without reading data, the server uses their tests' results and skips their remaining checks",
@@ -21,7 +21,14 @@ export function harvestNoticesOf({ cases, variables, usesSqlite }: Harvest<unkno
     ],
   ];
   return [
-    ...(usesSqlite ? ["the suite uses SQLite, so ftest converts its rows for the target's database"] : []),
+    ...(server.adjustments.usesSuiteSchema
+      ? ["the target's schema or migration has failed, so the server gets the suite's tables"]
+      : []),
+    ...(usesSqlite
+      ? [
+          "the suite uses SQLite, so ftest converts its rows for the target's database, which replaces SQLite in the server",
+        ]
+      : []),
     ...lists.flatMap(([text, names]) =>
       names.length === 0 ? [] : displayText(`${text}: ${displayList([...new Set(names)])}`),
     ),

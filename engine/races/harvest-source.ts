@@ -18,7 +18,8 @@ import {
   readHarvestOutputs,
   saveHarvest,
 } from '../../runtime/harvest/stored-harvest.ts';
-import { type HarvestedSuite, type HarvestSetting, harvestSuite } from '../../runtime/real/harvest/harvest-suite.ts';
+import { harvestWithFallbacks } from '../../runtime/real/harvest/harvest-attempts.ts';
+import type { HarvestedSuite, HarvestSetting } from '../../runtime/real/harvest/harvest-suite.ts';
 import { repositoryHash } from '../../runtime/real/harvest/repository-hash.ts';
 import { migrationKeysOf } from '../../runtime/real/harvest/temporary-databases.ts';
 import { projectHash } from '../../targets/real/databases/inputs.ts';
@@ -52,7 +53,7 @@ function variablesOf({ roles = [], nodeIds, targetOptions }: Test, system: Conta
     urls,
     options: targetOptions,
   });
-  registerEnvironment(plan.environment);
+  registerEnvironment({ ...system.defaultEnvironment, ...plan.environment });
   const usual = Object.values(urls).map((url) => [descriptorOf(protocolOfUrl(url))!.urlVariable, url]);
   const own = Object.entries(plan.environment ?? {}).filter(([name]) => !modeVariable.test(name));
   return Object.fromEntries([...usual.reverse(), ...own]);
@@ -107,7 +108,7 @@ const describe = (harvest: Harvest<unknown>): string =>
 
 async function harvestAll(setting: HarvestSetting): Promise<NewHarvest> {
   setting.announce('harvesting: running the command once, with temporary databases and without a network');
-  const suite = await harvestSuite(setting);
+  const suite = await harvestWithFallbacks(setting);
   if (suite.harvest.cases.length === 0) throw SpecError.invalidValue(explainEmpty(suite));
   const remark = suite.exitCode === 0 ? '' : `, although the command ${describeEnd(suite.exitCode)}`;
   setting.announce(`harvested ${describe(suite.harvest)}${remark}`);
@@ -125,11 +126,11 @@ async function harvestOnly({ tests, skipsOthers }: TestSelection, setting: Harve
   if (skipsOthers) {
     setting.announce(notice);
     const variables = { ...setting.variables, FTEST_HARVEST_TESTS: JSON.stringify(tests) };
-    const alone = await harvestSuite({ ...setting, tests, variables });
+    const alone = await harvestWithFallbacks({ ...setting, tests, variables });
     if (alone.exitCode === 0 && missingIn(alone.harvest, tests).length === 0) return alone.harvest;
   }
   setting.announce(`${notice}, without skipping the other tests`);
-  const suite = await harvestSuite({ ...setting, tests });
+  const suite = await harvestWithFallbacks({ ...setting, tests });
   const missing = missingIn(suite.harvest, tests);
   if (missing.length === 0) return suite.harvest;
   const reason = `has no writing request from ${displayList(missing)}. If a test was renamed, change "tests" in the finding's file.`;
@@ -165,6 +166,7 @@ export async function harvestSourceOf(
     selection,
     variables,
     system.databases,
+    system.defaultEnvironment,
     migrationKeysOf(test, system),
     repository,
     // This follows the links that leave the repository.
@@ -194,7 +196,7 @@ export async function harvestSourceOf(
     if (omissionNotice !== undefined) notify(omissionNotice);
   }
   const harvest = readHarvest(folder);
-  registerEnvironment(harvest.variables?.taken);
+  registerEnvironment(harvest.variables.taken);
   for (const notice of harvestNoticesOf(harvest)) notify(notice);
   return {
     kind: 'harvest',

@@ -3,56 +3,30 @@ import { once } from 'node:events';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
-import { defineTarget, races, replay } from '../../index.ts';
+import { races, replay } from '../../index.ts';
 import { findProgram } from '../../runtime/installed.ts';
 import { canSimulate, folderWith, untilFindings } from '../../targets/real/databases/testing/target.ts';
 import { splitControls } from '../progress.ts';
 import { prepareRaces } from './raced-tests.ts';
+import {
+  fixture,
+  nodeServer,
+  nodeSuite,
+  onlyRecording,
+  postgres,
+  python,
+  search,
+  subjectsOf,
+  targetOf,
+} from './testing/harvest-search.ts';
 
-const fixture = (name) => fileURLToPath(new URL(`testing/harvest/${name}`, import.meta.url));
-
-/** A Python with the packages in requirements.txt. */
-const python = process.env.FTEST_PYTHON;
 const hasRails = spawnSync('ruby', ['-e', '%w[railties activerecord pg puma].each { gem _1 }']).status === 0;
-
-const postgres = { db: { kind: 'postgres', schema: fixture('schema.sql') } };
 
 const schemaText = readFileSync(fixture('schema.sql'), 'utf8');
 
-const targetOf = (command, databases = postgres, environment = {}) =>
-  defineTarget({
-    name: 'harvested',
-    roles: { app: { nodes: 1 } },
-    databases,
-    clientPorts: [3000],
-    plan: ({ urls }) => ({
-      command,
-      environment: {
-        PORT: '3000',
-        DATABASE_URL: urls.db,
-        ...(urls.cache && { REDIS_URL: urls.cache }),
-        ...environment,
-      },
-    }),
-  });
-
-/** Each store gives the command another text, so no earlier harvest is reused. */
-async function search(target, command, options) {
-  const store = folderWith({});
-  const harvest = `${command} # ${store}`;
-  return { ...(await races({ target, harvest, seed: 1, store, report: false, ...options })), harvest, store };
-}
-
-const onlyRecording = { forMs: 1 };
-const subjectsOf = ({ gaps }, wanted) => gaps.flatMap(({ code, subjects }) => (code === wanted ? subjects : []));
-
 describe.skipIf(!canSimulate)('a harvest', () => {
-  const nodeServer = ['node', fixture('node/server.mjs')];
-  const nodeSuite = `node --test ${fixture('node/suite.mjs')}`;
-
   test('of Node.js finds a race in uncommitted fixtures, pairs different tests, and is replayed', async () => {
     const cache = { kind: 'redis' };
     const target = targetOf(nodeServer, { ...postgres, cache });

@@ -13,6 +13,7 @@ import type { ScenarioContext } from '../../harness/scenarios/scenario.ts';
 import { defineScenario } from '../../harness/scenarios/workload.ts';
 import type { ContainerPlan, ContainerSystem, Placement } from '../../harness/systems/container-system.ts';
 import { isSqlDatabase, sqlDescriptors } from '../../harness/systems/databases.ts';
+import { idlePlan } from '../../harness/systems/idle-plan.ts';
 import { defineTarget } from '../config/define-server.ts';
 import { type AddedOptions, restartAfter } from '../simulator/restarts.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
@@ -31,9 +32,6 @@ export interface TrialResult {
   /** The status of the reply to `GET /`. It is defined if there are no obstacles. */
   readonly status: number | undefined;
 }
-
-/** Replaces a node that does not start. */
-const idlePlan: ContainerPlan = { command: ['sh', '-c', 'echo idle; exec sleep 86400'], readyInLog: /idle/ };
 
 const requestTimeoutMs = 30_000;
 const systemSchemas = sqlDescriptors.flatMap((each) => each.systemSchemas).map((name) => `'${name}'`);
@@ -168,7 +166,8 @@ export class TrialStart {
   #planOf(placement: Placement): ContainerPlan {
     const plan = this.#target.plan(placement);
     this.#nodes.add(placement.id);
-    for (const name of Object.keys(plan.environment ?? {})) this.#variables.add(name);
+    for (const name of Object.keys({ ...this.#target.defaultEnvironment, ...plan.environment }))
+      this.#variables.add(name);
     // The process runtime accepts only a plan that uses its ports.
     if (this.#idleNodes.has(placement.id))
       return { ...idlePlan, environment: { PORTS: JSON.stringify(placement.ports) } };

@@ -1,5 +1,6 @@
 /** Accounts for the routes of a harvest: each either has a request that replays, or a gap. */
 
+import { describeAdjustments } from '../../harness/harvest/adjustments.ts';
 import type { FailedReplay } from '../../harness/harvest/failed-replay.ts';
 import { omissions } from '../../harness/harvest/harvest.ts';
 import { type Gaps, gapKinds } from '../../harness/races/gaps.ts';
@@ -16,6 +17,7 @@ const replays = ({ deviation }: RequestOrigin): boolean => deviation === undefin
 
 export function noteLostRoutes(gaps: Gaps, source: RequestSource, requests: readonly TestRequest[]): void {
   if (source.kind !== 'harvest') return;
+  gaps.add('server-adjusted', describeAdjustments(source.adjustments));
   for (const [route, omission] of Object.entries(source.omitted))
     gaps.add('not-harvested', [route], `${gapKinds['not-harvested'].reason}: ${omissions[omission]}`);
   for (const [route, { requests, variants }] of Object.entries(source.leftOut ?? {}).sort(

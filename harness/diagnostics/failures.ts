@@ -3,6 +3,7 @@
  * finding, and any error of another class, except a BadInput, is ftest's own.
  */
 import { displayText, truncate } from '../../history/display.ts';
+import type { FailedStart } from '../harvest/suite-server.ts';
 import { SpecError } from '../spec/spec.ts';
 import { BadInput } from './bad-input.ts';
 import { locationOf, reasonOf } from './error-location.ts';
@@ -68,6 +69,16 @@ export class DefinitionThrew extends Error {
 /** A program in the simulator never became ready. */
 export class ProgramNotStarted extends Error {
   override readonly name = 'ProgramNotStarted';
+}
+
+/** A node of a harvest never became ready. */
+export class HarvestNotStarted extends ProgramNotStarted {
+  readonly start: FailedStart;
+
+  constructor(message: string, start: FailedStart) {
+    super(message);
+    this.start = start;
+  }
 }
 
 /** The simulation of programs cannot continue, for example because a client threw outside any op. */

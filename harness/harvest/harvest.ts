@@ -5,6 +5,7 @@
 
 import type { HttpRequest } from '../races/http-messages.ts';
 import type { Lookup } from '../races/lookups.ts';
+import type { SuiteServer } from './suite-server.ts';
 
 /** The rows of a table, or the keys of one database of Redis. Each kind of database has its own spelling of values. */
 export interface TableCopy {
@@ -91,10 +92,12 @@ export type Omission = keyof typeof omissions;
 export interface SuiteVariables {
   /** The server gets these. */
   readonly taken: Readonly<Record<string, string>>;
-  /** The names that the target sets to another value. */
+  /** The names that the target sets. */
+  readonly ofTarget: readonly string[];
+  /** The ones among them that the suite has changed. */
   readonly overruled: readonly string[];
-  /** The names of those that may apply only to the suite. */
-  readonly withheld: readonly string[];
+  /** These may apply only to the suite, so the server gets one only if it fails without it. */
+  readonly withheld: Readonly<Record<string, string>>;
 }
 
 export interface Harvest<Data = DataCopy> {
@@ -102,7 +105,8 @@ export interface Harvest<Data = DataCopy> {
   readonly endedAtMs: number;
   /** The number of requests that the suite sent. */
   readonly requests: number;
-  readonly variables?: SuiteVariables;
+  readonly variables: SuiteVariables;
+  readonly server: SuiteServer;
   /** Whether the data of a request comes from SQLite. */
   readonly usesSqlite?: boolean;
   readonly cases: readonly HarvestedCase<Data>[];

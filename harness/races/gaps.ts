@@ -24,6 +24,10 @@ export const gapKinds = {
     reason: 'these requests did not behave in the simulator as in their tests, so they were not raced',
     remedy: "Compare the target's configuration with that of their tests.",
   },
+  'server-adjusted': {
+    reason: 'the server did not work with these fields of the target, so ftest changed them',
+    remedy: 'Correct them, so that the search tests your own set-up, and needs only one start.',
+  },
   'recorded-status': {
     reason: 'requests of a HAR file did not get their recorded status',
     remedy: 'Record from the log-in on, with the data that the target starts with, as ftest record does.',
@@ -280,6 +284,7 @@ const warningCodes: readonly GapCode[] = [
   'scenario-skipped',
   'not-harvested',
   'not-replayed',
+  'server-adjusted',
   'recorded-status',
   'lost-write',
   'replies-unconfirmed',

@@ -1,6 +1,7 @@
 /** The origins of the requests that `races` uses. A search may combine several. */
 
 import type { LeftOut, Omission } from '../harvest/harvest.ts';
+import type { ServerAdjustments } from '../harvest/suite-server.ts';
 
 /** A source is a part of each trial, so it names large data instead of containing it. */
 export type RequestSource =
@@ -18,6 +19,7 @@ export interface HarvestSource {
   readonly routes: number;
   readonly omitted: Readonly<Record<string, Omission>>;
   readonly leftOut?: Readonly<Record<string, LeftOut>>;
+  readonly adjustments?: ServerAdjustments;
 }
 
 export interface HarSource {

@@ -154,6 +154,10 @@ export interface Placement {
   readonly isInDocker?: true;
   /** Set in the runs of `races`. They are short, and never crash a database. */
   readonly isRaceSearch?: true;
+  /** Replaces the `schema` and `migrate` of the node's database, during a harvest. @internal */
+  readonly replacedSchema?: readonly string[] | undefined;
+  /** Set if the node's migration does not get the target's `defaultEnvironment`. @internal */
+  readonly omitsDefaults?: boolean | undefined;
   /** The connection URL of each of the target's `databases`, by name. ftest always sets it. */
   readonly urls?: Readonly<Record<string, string>>;
   /** The value of every target option and tuning parameter, including defaults. Numbers are given as text. */
@@ -565,6 +569,11 @@ export interface ContainerSystem extends ThirdPartySystem {
    * `--start-time` overrides it. Default: `2026-01-01`.
    */
   readonly startTime?: string;
+  /**
+   * Variables for the target's own nodes and for `migrate`, unless a plan or `migrateEnvironment` sets them. A harvest uses them only
+   * if the suite or the server does not work without them, because the suite knows its own values.
+   */
+  readonly defaultEnvironment?: Readonly<Record<string, string>>;
   /** The replacements for outside services, by host name, such as `api.stripe.com`. They need the simulator. */
   readonly standIns?: Readonly<Record<string, StandIn>>;
   /** The ports that clients connect to, the main port first. They are published on 127.0.0.1. */

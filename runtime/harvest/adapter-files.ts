@@ -3,10 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { getOrInsert } from '../../checkers/group-by.ts';
-import { registerEnvironment } from '../../harness/secrets/secrets.ts';
 import type { ContainerPlan } from '../../harness/systems/container-system.ts';
-import { keyOfContext, readHarvest } from './stored-harvest.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -16,9 +13,9 @@ export const contextHeader = 'X-Ftest-Context';
 /** PostgreSQL's clients would otherwise use TLS whenever it is offered, which only costs time. Their own settings override this. */
 export const tlsOnlyIfRequired = { PGSSLMODE: 'disable' };
 
-const folderOnNodes = '/etc/ftest-adapters';
+export const folderOnNodes = '/etc/ftest-adapters';
 
-const sourceFolder = (): string => fileURLToPath(new URL('adapters/', import.meta.url));
+export const sourceFolder = (): string => fileURLToPath(new URL('adapters/', import.meta.url));
 
 let sources: ReadonlyMap<string, string> | undefined;
 
@@ -34,11 +31,11 @@ export function adapterFiles(): ReadonlyMap<string, string> {
   return sources;
 }
 
-const joined = (separator: string, ...parts: readonly (string | undefined)[]): string =>
+export const joined = (separator: string, ...parts: readonly (string | undefined)[]): string =>
   parts.filter(Boolean).join(separator);
 
 /** Returns the variables for the languages whose adapters both record and replay. */
-function interpreterVariables(folder: string, { PYTHONPATH, RUBYOPT }: Variables): Record<string, string> {
+export function interpreterVariables(folder: string, { PYTHONPATH, RUBYOPT }: Variables): Record<string, string> {
   return {
     PYTHONPATH: joined(':', `${folder}/python`, PYTHONPATH),
     RUBYOPT: joined(' ', RUBYOPT, `-r${folder}/rails.rb`),
@@ -52,7 +49,7 @@ export const recordingVariables = (folder: string, logFolder: string, given: Var
   FTEST_HARVEST_LOGS: logFolder,
 });
 
-type Files = readonly (readonly [path: string, text: string])[];
+export type Files = readonly (readonly [path: string, text: string])[];
 
 /** Loads the adapters into a simulated node. No file of the project changes, so production never has this code. */
 export const withAdapters = (
@@ -67,28 +64,3 @@ export const withAdapters = (
   },
   environment: { ...plan.environment, ...interpreterVariables(folderOnNodes, plan.environment ?? {}), ...variables },
 });
-
-const contextFiles = new Map<string, Files>();
-
-function contextFilesOf(harvestFolder: string): Files {
-  const contexts = readHarvest(harvestFolder).cases.flatMap(({ requests }) => requests.map(({ context }) => context));
-  return [...new Map(contexts.map((each) => [`contexts/${keyOfContext(each)}`, JSON.stringify(each)]))];
-}
-
-/** Lets a simulated server restore the contexts and variables of a harvest. */
-export function withReplayAdapters(plan: ContainerPlan, harvestFolder: string): ContainerPlan {
-  const { cases, variables } = readHarvest(harvestFolder);
-  registerEnvironment(variables?.taken);
-  const environment: Record<string, string> = { ...tlsOnlyIfRequired, ...variables?.taken, ...plan.environment };
-  const hasGuards = cases.some(({ requests }) => requests.some(({ context }) => context.guards !== undefined));
-  // The simulator of Node.js loads modules only from the real disk.
-  const nestOption = `--require ${JSON.stringify(join(sourceFolder(), 'nest.cjs'))}`;
-  return withAdapters(
-    { ...plan, environment },
-    {
-      FTEST_HARVEST_CONTEXTS: `${folderOnNodes}/contexts`,
-      ...(hasGuards && { NODE_OPTIONS: joined(' ', environment.NODE_OPTIONS, nestOption) }),
-    },
-    getOrInsert(contextFiles, harvestFolder, () => contextFilesOf(harvestFolder)),
-  );
-}

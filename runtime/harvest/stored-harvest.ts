@@ -35,6 +35,8 @@ export interface HarvestOutputs {
 
 export interface NewHarvest extends Harvest {
   readonly outputs?: HarvestOutputs;
+  /** The suite's own schemas, by the names of their databases. */
+  readonly schemas?: ReadonlyMap<string, string>;
 }
 
 /** Its cases name the files that have their data. */
@@ -45,6 +47,8 @@ const parent = (): string => cacheFolder('harvests');
 const hashOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 24);
 
 export const keyOfContext = (context: RequestContext): string => hashOf(JSON.stringify(context));
+
+export const schemaFileOf = (folder: string, database: string): string => join(folder, `schema-of-${database}.sql`);
 
 export const removeHarvests = (): Promise<void> => rm(parent(), { recursive: true, force: true });
 
@@ -57,10 +61,11 @@ export async function findHarvest(inputs: string): Promise<string | undefined> {
 }
 
 /** Resolves with the folder, and removes the harvests that were used longest ago. */
-export async function saveHarvest(inputs: string, { outputs, ...harvest }: NewHarvest): Promise<string> {
+export async function saveHarvest(inputs: string, { outputs, schemas, ...harvest }: NewHarvest): Promise<string> {
   const [folder, partial] = [join(parent(), hashOf(inputs)), join(parent(), randomUUID())];
   await mkdir(partial, { recursive: true, mode: 0o700 });
   if (outputs !== undefined) await writeFile(join(partial, outputsFile), gzipSync(serialize(outputs), { level: 1 }));
+  for (const [database, sql] of schemas ?? []) await writeFile(schemaFileOf(partial, database), sql);
   const cases = [];
   for (const { data, ...rest } of harvest.cases) {
     const text = JSON.stringify(data);

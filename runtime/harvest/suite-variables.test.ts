@@ -1,5 +1,5 @@
-import { expect, test } from 'vitest';
-import { chooseVariables, VariableCounts } from './suite-variables.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { chooseVariables, VariableCounts, withShellVariables } from './suite-variables.ts';
 
 test("keeps the values of most requests, but not those of the user's shell", () => {
   const counts = new VariableCounts();
@@ -23,7 +23,18 @@ test("takes only the application's variables that the target does not set", () =
   const ofSuite = { ...taken, ...withheld, LIMIT: '5', PATH: '/bin', JEST_WORKER_ID: '1' };
   expect(chooseVariables(ofSuite, { LIMIT: '9', FTEST_HARVEST_WORKERS: '1' })).toEqual({
     taken,
+    ofTarget: ['LIMIT', 'FTEST_HARVEST_WORKERS'],
     overruled: ['LIMIT'],
-    withheld: Object.keys(withheld),
+    withheld,
   });
+});
+
+test("adds the shell's variables, but neither a tool's nor the target's, and withholds the doubtful ones", () => {
+  const ofShell = { SHOP_REGION: 'north', SHOP_LIMIT: '1', SHOP_NAME: 'a', DISABLE_LOCKS: '1', HTTPS_PROXY: 'proxy:1' };
+  for (const [name, value] of Object.entries(ofShell)) vi.stubEnv(name, value);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const { taken, withheld } = withShellVariables({ taken: { SHOP_LIMIT: '5' }, withheld: {}, ofTarget: ['SHOP_NAME'] });
+  const among = (variables) => Object.fromEntries(Object.entries(variables).filter(([name]) => name in ofShell));
+  expect(among(taken)).toEqual({ SHOP_REGION: 'north', SHOP_LIMIT: '5' });
+  expect(among(withheld)).toEqual({ DISABLE_LOCKS: '1' });
 });

@@ -11,7 +11,7 @@ const valueLengthMax = 2 ** 14;
 const ofTools = new RegExp(
   `^(?:${[
     '_.*|(?:OLD)?PWD|SHLVL|(?:MAN)?PATH|HOME|TMPDIR|TZ|LANG|TERM|COLUMNS|LINES|EDITOR|(?:FORCE_|NO_)?COLOR|FORCE_TTY|MAKE[A-Z]+|MFLAGS',
-    '(?:FTEST|LC|LD|SSL_CERT|OPENSSL)_.*',
+    '(?:FTEST|LC|LD|SSL_CERT|OPENSSL)_.*|(?:HTTPS?|ALL|NO)_PROXY|(?:https?|all|no)_proxy|HOSTNAME',
     'PYTHON.*|VIRTUAL_ENV.*|(?:UV|PIP|PIPENV|POETRY|PYENV|CONDA|TOX|PYTEST|COVERAGE|COV_CORE)(?:_.*)?',
     '(?:INIT|PROJECT)_CWD|(?:NODE|npm|pnpm|PNPM|YARN|BERRY|COREPACK|TS_NODE|TS_JEST|TSX|JEST|VITEST|TINYPOOL|MOCHA|NYC)(?:_.*)?',
     'RUBY.*|(?:BUNDLER?|GEM|RBENV)_.*',
@@ -21,9 +21,12 @@ const ofTools = new RegExp(
 /** Vitest copies these from `import.meta.env`. */
 const ofVite = /^(?:TEST|MODE|DEV|PROD|SSR|BASE_URL)$/;
 
+const selectsSqlite = (value: string): boolean => /sqlite|:memory:/i.test(value);
+
 const locatesDatabase = (name: string, value: string): boolean =>
   /^PG[A-Z]+$|(?:^|_)(?:DB|DATABASE|PG|POSTGRES|\w*SQL\w*|MARIADB|REDIS|VALKEY)(?:_|$)/i.test(name) ||
-  /\b(?:postgres|mysql|mariadb|redis|valkey)[\w+]*:\/\/|\bdbname=|sqlite|:memory:/i.test(value);
+  /\b(?:postgres|mysql|mariadb|redis|valkey)[\w+]*:\/\/|\bdbname=/i.test(value) ||
+  selectsSqlite(value);
 
 const locatesSuite = (name: string, value: string): boolean =>
   /(?:^|_)PORT$/.test(name) ||
@@ -64,22 +67,53 @@ export class VariableCounts {
   }
 }
 
+const isOfApplication = (name: string): boolean => /^[a-z]\w*$/i.test(name) && !ofTools.test(name);
+
+const mayApplyOnlyToSuite = (name: string, value: string): boolean =>
+  value.length > valueLengthMax ||
+  [locatesDatabase, locatesSuite, selectsMode, configuresConcurrency].some((applies) => applies(name, value));
+
 /** @param ofSuite The variables that the suite has set itself. */
 export function chooseVariables(ofSuite: Variables, ofTarget: Variables): SuiteVariables {
   const hasWorkers = 'FTEST_HARVEST_WORKERS' in ofTarget;
   const names = Object.keys(ofSuite)
-    .filter((name) => /^[a-z]\w*$/i.test(name) && !ofTools.test(name) && !('VITEST' in ofSuite && ofVite.test(name)))
+    .filter((name) => isOfApplication(name) && !('VITEST' in ofSuite && ofVite.test(name)))
     .sort();
   const overruled = names.filter((name) => Object.hasOwn(ofTarget, name));
   const others = names.filter((name) => !overruled.includes(name));
-  const withheld = others.filter(
-    (name) =>
-      ofSuite[name]!.length > valueLengthMax ||
-      (hasWorkers && configuresQueue(name)) ||
-      [locatesDatabase, locatesSuite, selectsMode, configuresConcurrency].some((applies) =>
-        applies(name, ofSuite[name]!),
-      ),
-  );
-  const taken = others.filter((name) => !withheld.includes(name)).map((name) => [name, ofSuite[name]!]);
-  return { taken: Object.fromEntries(taken), overruled, withheld };
+  const isWithheld = (name: string): boolean =>
+    mayApplyOnlyToSuite(name, ofSuite[name]!) || (hasWorkers && configuresQueue(name));
+  const valuesOf = (some: readonly string[]): Variables =>
+    Object.fromEntries(some.map((name) => [name, ofSuite[name]!]));
+  return {
+    taken: valuesOf(others.filter((name) => !isWithheld(name))),
+    ofTarget: Object.keys(ofTarget),
+    overruled,
+    withheld: valuesOf(others.filter(isWithheld)),
+  };
 }
+
+/** Returns the suite's variables, including those of the user's shell. The latter are read again, so that no harvest stores them. */
+export function withShellVariables({
+  taken,
+  withheld,
+  ofTarget,
+}: SuiteVariables): Pick<SuiteVariables, 'taken' | 'withheld'> {
+  const ofShell = Object.entries(process.env as Variables).filter(
+    ([name]) => isOfApplication(name) && !ofTarget.includes(name) && !(name in taken || name in withheld),
+  );
+  const isWithheld = ([name, value]: readonly [string, string]): boolean =>
+    mayApplyOnlyToSuite(name, value) || configuresQueue(name);
+  return {
+    taken: { ...Object.fromEntries(ofShell.filter((each) => !isWithheld(each))), ...taken },
+    withheld: { ...Object.fromEntries(ofShell.filter(isWithheld)), ...withheld },
+  };
+}
+
+/** Returns the variables with which a suite has reached its database servers. */
+export const serverAddressesIn = (variables: Variables): Variables =>
+  Object.fromEntries(
+    Object.entries(variables).filter(
+      ([name, value]) => locatesDatabase(name, value) && !selectsSqlite(value) && !configuresConcurrency(name),
+    ),
+  );

@@ -2,6 +2,7 @@
 
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { balanceOf, specOptions } from '../../harness/options/spec-options.ts';
+import type { HarvestSource } from '../../harness/races/request-source.ts';
 import type { TrialReport } from '../../harness/races/trial.ts';
 import { requestLog } from '../../harness/recording/program-steps.ts';
 import { assertionsToStderr } from '../../harness/results/assertions.ts';
@@ -23,7 +24,9 @@ import {
   type Endpoint,
   identityPorts,
   type Member,
+  mainPortOf,
   type Placement,
+  type PlanInput,
   recoveryMsOf,
 } from '../../harness/systems/container-system.ts';
 import { databaseOf, superuserUrlOf, urlOf, urlsOf } from '../../harness/systems/databases.ts';
@@ -41,7 +44,7 @@ import type { Op } from '../../history/op.ts';
 import type { NamedNode } from '../cluster/addresses.ts';
 import { machineNs } from '../cluster/observer.ts';
 import { settledOf } from '../cluster/settle.ts';
-import { withReplayAdapters } from '../harvest/adapter-files.ts';
+import { replacedSchemaOf, replayPlanOf } from '../harvest/replay-plan.ts';
 import { Holds } from '../holds/holds.ts';
 import { settleAll, unlessAborted } from '../interruption.ts';
 import type { MembershipFault } from '../operator.ts';
@@ -488,8 +491,10 @@ export class SystemNodes implements Hosting {
   #planOf(placement: NodePlacement, { spec, targetOptions }: Test): ContainerPlan {
     const credentials = this.#certificates?.nodes.get(placement.id);
     const tls = tlsFilesBeside(placement.folder);
+    const harvest = spec.trial?.source.kind === 'harvest' ? spec.trial.source : undefined;
     const fullSetting = {
       ...placement,
+      ...(harvest && { replacedSchema: replacedSchemaOf(harvest, placement.role) }),
       ...(credentials && { tls }),
       ...absoluteProgramDirOf(spec),
       ...(spec.runtime === 'sim' && { isSimulated: true as const }),
@@ -505,9 +510,9 @@ export class SystemNodes implements Hosting {
     // The options that select a release apply to the target's own nodes, not to its databases.
     const isOwn = databaseOf(this.#system, placement.role) === undefined;
     const imaged = withUnpackedImage(isOwn ? withNamedImage(planned, spec) : planned, this.#system.images);
-    const source = spec.trial?.source;
-    const adapted = source?.kind === 'harvest' && isOwn ? withReplayAdapters(imaged, source.folder) : imaged;
-    const plan = isOwn ? withProgramDir(adapted, fullSetting.programDir) : adapted;
+    const plan = isOwn
+      ? withProgramDir(this.#withVariables(imaged, fullSetting, harvest), fullSetting.programDir)
+      : imaged;
     const files = credentials && { ...plan.files, ...credentialFilesOf(tls, credentials) };
     const environment = { ...plan.environment, ...assertionsToStderr };
     return { ...plan, environment, ...(files && { files }) };
@@ -529,6 +534,20 @@ export class SystemNodes implements Hosting {
     const listeningPorts = hasPlainPorts ? sandbox.listeningPorts : undefined;
     const readiness = { plan, readyInLog: plan.readyInLog, isWorker: this.#isWorker(placement), listeningPorts };
     return new SystemNode(this.#system.watcherOf?.(role) ?? this.#system, { ...options, ...readiness }, callbacks);
+  }
+
+  /** Adds the target's defaults to the plan of one of its own nodes, or otherwise the variables and adapters of a harvest. */
+  #withVariables(
+    plan: ContainerPlan,
+    { id, role, urls }: PlanInput,
+    harvest: HarvestSource | undefined,
+  ): ContainerPlan {
+    const { defaultEnvironment } = this.#system;
+    registerEnvironment(defaultEnvironment);
+    if (harvest === undefined) return { ...plan, environment: { ...defaultEnvironment, ...plan.environment } };
+    const hasClients = this.#test.roles?.find((each) => each.role === role)?.hasClients ?? true;
+    const clientPort = hasClients ? mainPortOf(this.#system, id) : undefined;
+    return replayPlanOf(plan, harvest, { role, urls, defaultEnvironment, clientPort });
   }
 
   #isWorker({ id, role }: NodePlacement): boolean {

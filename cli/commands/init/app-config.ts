@@ -1,5 +1,5 @@
 /** Fills in the template of an application's ftest.config.ts. */
-import { environmentOf } from './app-environment.ts';
+import { environmentOf, exampleNamesOf } from './app-environment.ts';
 import { keyOf, quoted, withConstant } from './init-files.ts';
 import type { Language } from './project/language.ts';
 import { Nodejs } from './project/languages/nodejs.ts';
@@ -21,11 +21,17 @@ const listOf = (words: Command): string => `[${words.map(wordOf).join(', ')}]`;
 
 export function appConfigOf(template: string, project: Project): string {
   const { sqlServer, usesRedis } = project;
+  const exampleNames = exampleNamesOf(project);
+  const variableLines = (areExamples: boolean): readonly string[] =>
+    [...environmentOf(project)]
+      .filter(([name]) => exampleNames.includes(name) === areExamples)
+      .map(([name, value]) => `${keyOf(name)}: ${value},`);
   const replacements: Replacements = {
     ...commandLinesOf(project),
     'const db =': sqlServer ? undefined : [],
     'const redis =': usesRedis ? undefined : [],
-    'PORT:': [...environmentOf(project)].map(([name, value]) => `${keyOf(name)}: ${value},`),
+    'PORT:': variableLines(false),
+    'databases: {': [...defaultLinesOf(variableLines(true)), 'databases: {'],
     'DATABASE_URL:': [],
     'REDIS_URL:': [],
     'db: {': [
@@ -39,6 +45,16 @@ export function appConfigOf(template: string, project: Project): string {
   });
   return withConstant(lines.join('\n'), 'port', String(project.port));
 }
+
+const defaultLinesOf = (variables: readonly string[]): readonly string[] =>
+  variables.length === 0
+    ? []
+    : [
+        "// Edit: examples and placeholders. --harvest prefers your suite's values, except to those in environmentOf.",
+        'defaultEnvironment: {',
+        ...variables.map((line) => `  ${line}`),
+        '},',
+      ];
 
 /** Makes the paths into node_modules point to the installed packages. */
 const located = (command: Command, language: Language): Command =>

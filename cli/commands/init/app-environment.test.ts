@@ -53,3 +53,21 @@ test.for([
   const { environment } = await initialized({ ...packageJson({}, 'pg'), 'app.js': '', '.env.example': example });
   expect(environment.DB_ADDRESS).toBe(expected);
 });
+
+const withExamples = {
+  ...packageJson({ scripts: { test: 'jest' } }, 'pg', 'redis', 'supertest'),
+  'app.js': 'process.env.JWT_SECRET',
+  '.env.example': 'DB_HOST=localhost\nLOG_FILE=/var/log/shop\nCAN_SEED_DATABASE=0\nREDIS_URL=cache-host',
+};
+
+test("keeps examples and placeholders out of the plan if the project's tests know better values", async () => {
+  const tests = { 'test/app.test.js': "const request = require('supertest'); request(app).post('/')" };
+  const { defaultEnvironment, environment } = await initialized({ ...withExamples, ...tests });
+  expect(defaultEnvironment).toEqual({
+    JWT_SECRET: 'a-placeholder-that-is-only-for-tests',
+    LOG_FILE: '/var/log/shop',
+    CAN_SEED_DATABASE: '0',
+  });
+  expect(environment).toMatchObject({ DB_HOST: 'db', REDIS_URL: 'cache' });
+  expect(await initialized(withExamples)).toMatchObject({ defaultEnvironment: undefined, environment });
+});

@@ -58,6 +58,24 @@ export function environmentOf(project: Project): ReadonlyMap<string, string> {
   ]);
 }
 
+/**
+ * Returns the names whose values are only examples or placeholders, if the project has tests that know better ones. The others
+ * select a database or a port, or belong to the framework.
+ */
+export function exampleNamesOf(project: Project): readonly string[] {
+  if (project.inProcessTests === undefined) return [];
+  const isExample = (variable: string): boolean => {
+    const [name, example = ''] = [inCapitals(variable), project.variables.get(variable)];
+    return (
+      project.variables.has(variable) &&
+      !(variable in project.frameworkVariables) &&
+      !/^(?:NODE_ENV|(?:DJANGO_)?ALLOWED_HOSTS)$/.test(name) &&
+      addressExpressionOf(name, example, project) === undefined
+    );
+  };
+  return [...environmentOf(project)].flatMap(([name, value]) => (/^['"]/.test(value) && isExample(name) ? name : []));
+}
+
 function nodeConfigVariablesOf(project: Project): readonly (readonly [string, string])[] {
   const overrides = project.nodeConfig.flatMap((setting) => {
     const value = overrideOf(setting, project);
@@ -121,6 +139,7 @@ const addressExpressionOf = (name: string, example: string, project: Project): s
 function redisExpressionOf(name: string, example: string): string | undefined {
   if (/^rediss?:\/\//.test(example) || (name.endsWith('BROKER_URL') && example === '')) return 'redis.href';
   if (!/REDIS|VALKEY/.test(name)) return undefined;
+  if (urlName.test(name) && /^[\w.-]+$/.test(example)) return 'redis.hostname';
   return urlName.test(name) ? 'redis.href' : lookUp(addressParts, name)?.replace('URL', 'redis');
 }
 
@@ -133,6 +152,8 @@ function sqlExpressionOf(name: string, example: string, server: SqlServer, proje
   const driver = driverOf(name, example, server, project);
   if (driver !== undefined) return quoted(driver);
   if (/SSL_?MODE$/.test(name)) return quoted(server.withoutTls);
+  // A switch such as CAN_SEED_DATABASE only ends like the name of a database.
+  if (/(?:DATABASE|DB)$/.test(name) && /^(?:[01]|true|false)$/i.test(example)) return undefined;
   return urlName.test(name) ? sqlUrlOf(undefined, server, project) : lookUp(addressParts, name)?.replace('URL', 'db');
 }
 

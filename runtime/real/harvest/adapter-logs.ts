@@ -3,6 +3,7 @@
 import { closeSync, fstatSync, openSync, readdirSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { type DatabaseCopy, type Omission, omissions, type RequestContext } from '../../../harness/harvest/harvest.ts';
+import type { SuiteApplication } from '../../../harness/harvest/suite-server.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { truncate } from '../../../history/display.ts';
@@ -58,7 +59,26 @@ interface AdviceEvent {
   readonly text: string;
 }
 
-export type AdapterEvent = BeginEvent | EndEvent | VariablesEvent | SqliteEvent | AdviceEvent;
+/** The object that handles the next requests of the process. */
+interface ApplicationEvent {
+  readonly event: 'application';
+  readonly application: SuiteApplication;
+}
+
+/** The statements that create the tables of the process's SQLite database in the target's SQL database. */
+interface SchemaEvent {
+  readonly event: 'schema';
+  readonly sql: string;
+}
+
+export type AdapterEvent =
+  | BeginEvent
+  | EndEvent
+  | VariablesEvent
+  | SqliteEvent
+  | AdviceEvent
+  | ApplicationEvent
+  | SchemaEvent;
 
 const isText = (value: unknown): boolean => typeof value === 'string';
 const isListOf = <Item>(value: readonly Item[], isItem: (item: Item) => boolean): boolean =>
@@ -100,6 +120,10 @@ function isEvent(value: AdapterEvent): boolean {
       return isRecordOf(value.values, isText);
     case 'sqlite':
       return isText(value.place);
+    case 'application':
+      return [value.application?.name, value.application?.program].every(isText);
+    case 'schema':
+      return isText(value.sql);
     default:
       return value.event === 'advice' && isText(value.text);
   }

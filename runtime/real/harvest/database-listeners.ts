@@ -5,8 +5,10 @@ import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { portsNamedIn } from './database-ports.ts';
+import { hostAt, ipv4AddressOf } from './isolation/host-addresses.ts';
 import type { Namespaces } from './isolation/namespaces.ts';
 import { logins } from './logins/logins.ts';
+import type { ServerObserver } from './server-observer.ts';
 import { type ConnectionSetting, type FindInode, SuiteConnection } from './suite-connection.ts';
 import type { TemporaryDatabase } from './temporary-databases.ts';
 
@@ -17,12 +19,14 @@ export class DatabaseListeners {
   /** The variables that lead clients here if they name no host. */
   readonly defaults: Record<string, string> = {};
   readonly #namespaces: Namespaces;
+  readonly #observer: ServerObserver;
   readonly #onStatement: ConnectionSetting['onStatement'];
   readonly #connections = new Set<SuiteConnection>();
   readonly #sockets: { readonly replaced: RegExp; readonly path: string }[] = [];
 
-  constructor(namespaces: Namespaces, onStatement: ConnectionSetting['onStatement']) {
+  constructor(namespaces: Namespaces, observer: ServerObserver, onStatement: ConnectionSetting['onStatement']) {
     this.#namespaces = namespaces;
+    this.#observer = observer;
     this.#onStatement = onStatement;
   }
 
@@ -55,6 +59,7 @@ export class DatabaseListeners {
   }
 
   #accept(socket: Socket, setting: Pick<ConnectionSetting, 'database' | 'admit'>): void {
+    this.#observer.noteConnection(setting.database.name, hostAt(ipv4AddressOf(socket)), socket.localPort);
     const clientInode = socket.remotePort === undefined ? this.#unixPeerOf(socket) : this.#tcpPeerOf(socket);
     const connection = new SuiteConnection(socket, { ...setting, clientInode, onStatement: this.#onStatement });
     this.#connections.add(connection);

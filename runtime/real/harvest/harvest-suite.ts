@@ -1,16 +1,17 @@
 /** Runs a test suite once, at native speed and against temporary databases, and returns its requests as cases. */
 
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, join, relative } from 'node:path';
+import { join, relative } from 'node:path';
 import { maskCredentials } from '../../../harness/secrets/secrets.ts';
 import { loadSqlParser } from '../../../harness/sql/sql-parser.ts';
 import { displayList, displayText } from '../../../history/display.ts';
-import { adapterFiles, recordingVariables } from '../../harvest/adapter-files.ts';
+import { recordingVariables } from '../../harvest/adapter-files.ts';
 import { servedFilesMax } from '../../harvest/generated-files.ts';
 import type { HarvestOutputs, NewHarvest } from '../../harvest/stored-harvest.ts';
 import { chooseVariables } from '../../harvest/suite-variables.ts';
 import { Reaper } from '../../os/reaper.ts';
+import { writeAdapters } from './adapter-copy.ts';
 import { AdapterLogs } from './adapter-logs.ts';
 import { DatabaseListeners } from './database-listeners.ts';
 import { settingsOf } from './database-ports.ts';
@@ -21,7 +22,13 @@ import { RequestCollector } from './request-collector.ts';
 import { schemasOf } from './sqlite-requests.ts';
 import { type DatabasesSetting, type TemporaryDatabase, withTemporaryDatabases } from './temporary-databases.ts';
 
-export interface HarvestSetting extends Omit<DatabasesSetting, 'folder' | 'reaper' | 'isolation'> {
+export interface HarvestAttempt extends Pick<DatabasesSetting, 'skipsMigration' | 'usesDefaults'> {
+  /** Whether the command gets only ftest's own among `variables`. */
+  readonly omitsPlanVariables: boolean;
+}
+
+export interface HarvestSetting
+  extends Omit<DatabasesSetting, 'folder' | 'reaper' | 'isolation' | keyof HarvestAttempt> {
   readonly command: string;
   /** These replace the variables of ftest's own process. */
   readonly variables: Readonly<Record<string, string>>;
@@ -44,7 +51,7 @@ const namedPathsMax = 3;
 /** A test runner may fail to exit after its last test, because a pool is still open. */
 const idleMsMax = 180_000;
 
-export async function harvestSuite(setting: HarvestSetting): Promise<HarvestedSuite> {
+export async function harvestSuite(setting: HarvestSetting & HarvestAttempt): Promise<HarvestedSuite> {
   await loadSqlParser();
   const folder = await mkdtemp(join(tmpdir(), 'ftest-'));
   const reaper = new Reaper(folder);
@@ -56,13 +63,6 @@ export async function harvestSuite(setting: HarvestSetting): Promise<HarvestedSu
   } finally {
     await rm(folder, { recursive: true, force: true });
     reaper.dismiss();
-  }
-}
-
-async function writeAdapters(folder: string): Promise<void> {
-  for (const [path, text] of adapterFiles()) {
-    await mkdir(dirname(join(folder, path)), { recursive: true });
-    await writeFile(join(folder, path), text);
   }
 }
 
@@ -85,32 +85,37 @@ function outputsOf({ isolation, announce }: DatabasesSetting, databases: readonl
 }
 
 async function runSuite(
-  setting: HarvestSetting & DatabasesSetting,
+  setting: HarvestSetting & HarvestAttempt & DatabasesSetting,
   databases: readonly TemporaryDatabase[],
 ): Promise<HarvestedSuite> {
-  const [adapters, logs] = [join(setting.folder, 'adapters'), join(setting.folder, 'logs')];
-  await writeAdapters(adapters);
+  const [adapters, logs] = [await writeAdapters(setting.folder), join(setting.folder, 'logs')];
   await mkdir(logs, { mode: 0o700 });
   const failed = new AbortController();
   const givenUp = new AbortController();
-  const collector = new RequestCollector(new AdapterLogs(logs), databases, await schemasOf(databases), setting.tests);
+  const schemas = await schemasOf(databases);
+  const collector = new RequestCollector(new AdapterLogs(logs), databases, schemas, setting.tests);
   const idle = setTimeout(() => {
     setting.announce(
       `the command has printed nothing and sent no statement for ${idleMsMax / 1000} s, so ftest ends it`,
     );
     givenUp.abort();
   }, idleMsMax);
-  const listeners = new DatabaseListeners(setting.isolation.namespaces, (connection, statement) => {
+  const listeners = new DatabaseListeners(setting.isolation.namespaces, collector.server, (connection, statement) => {
     idle.refresh();
     return collector.noteStatement(connection, statement).catch((error) => failed.abort(error));
   });
 
+  const ofTarget = Object.fromEntries(
+    Object.entries(setting.variables).filter(([name]) => !setting.omitsPlanVariables || name.startsWith('FTEST_')),
+  );
   // A server of Rails' preloader would have neither the adapter nor this network.
   const given = {
+    ...(setting.usesDefaults && setting.system.defaultEnvironment),
     ...templateVariablesOf(setting.system),
     ...withTlsVariables(setting.folder),
+    ...(schemas[0] && { FTEST_HARVEST_DIALECT: schemas[0].protocol }),
     DISABLE_SPRING: '1',
-    ...setting.variables,
+    ...ofTarget,
   };
   let adviceShown = 0;
   const timer = setInterval(() => {
@@ -141,11 +146,17 @@ async function runSuite(
       endedAtMs: Date.now(),
       requests: collector.requestCount,
       usesSqlite: collector.usesSqlite,
-      variables: chooseVariables(
-        collector.variables.setBySuite({ ...listeners.defaults, ...given }),
-        setting.variables,
-      ),
+      variables: chooseVariables(collector.variables.setBySuite({ ...listeners.defaults, ...given }), ofTarget),
       ...collector.chooser.conclude(),
+      server: {
+        ...collector.server.conclude(),
+        adjustments: {
+          usesSuiteSchema: setting.skipsMigration,
+          usesDefaults: setting.usesDefaults,
+          prefersSuite: setting.omitsPlanVariables,
+        },
+      },
+      schemas: collector.server.schemas,
       outputs: outputsOf(setting, databases),
     };
     return { ...ended, harvest, advice: [...collector.advice], sqlitePlaces: [...collector.sqlitePlaces] };

@@ -1,18 +1,21 @@
 /** Runs a migration as isolated as the suite. One that ignores ftest's variables would otherwise change the developer's database. */
 
-import type { Server, Socket } from 'node:net';
+import { mkdtemp } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
-import { pipeline } from 'node:stream';
 import { stripVTControlCharacters } from 'node:util';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import { maskCredentials } from '../../../harness/secrets/secrets.ts';
 import { protocolOfUrl } from '../../../harness/systems/databases.ts';
 import { displayText, truncate } from '../../../history/display.ts';
+import { interpreterVariables } from '../../harvest/adapter-files.ts';
+import { copiers } from '../../harvest/copies/copiers.ts';
 import { type Execute, type IsolatedMigration, newCommandOutput } from '../../servers/initial-data.ts';
+import { writeAdapters } from './adapter-copy.ts';
+import { AdapterLogs } from './adapter-logs.ts';
+import { settingsOf } from './database-ports.ts';
 import type { Isolation } from './isolation/isolation.ts';
-import { connectTo } from './logins/login.ts';
-import { logins } from './logins/logins.ts';
 import { withTlsVariables } from './logins/tls.ts';
+import { withRelays } from './migration-relays.ts';
 
 export interface MigrationSetting {
   readonly isolation: Isolation;
@@ -34,52 +37,64 @@ const localProgramFolders = (folder: string): readonly string[] => [
   ...(dirname(folder) === folder ? [] : localProgramFolders(dirname(folder))),
 ];
 
-async function relay(socket: Socket, url: string): Promise<void> {
-  const server = connectTo(url);
-  socket.setNoDelay().on('error', () => {});
+async function migrate(
+  command: readonly string[],
+  variables: NodeJS.ProcessEnv,
+  { isolation, signal, announce }: MigrationSetting,
+): Promise<void> {
+  const output = newCommandOutput();
+  const givenUp = AbortSignal.timeout(minutesMax * 60_000);
+  let [seconds, lastLine] = [0, ''];
+  const timer = setInterval(() => {
+    seconds += progress.everyS;
+    const quoted = displayText(truncate(maskCredentials(lastLine), progress.lineLengthMax));
+    announce(`migrating for ${seconds} s${quoted && `: ${quoted}`}`);
+  }, 1000 * progress.everyS);
   try {
-    const { client, unsent = '' } = await logins[protocolOfUrl(url)!].logIn(socket, server, url);
-    server.write(unsent);
-    pipeline(client, server, client, () => {});
-  } catch {
-    for (const each of [socket, server]) each.destroy();
+    const { exitCode } = await isolation.run({
+      command: command.map(shellWord).join(' '),
+      variables: { ...variables, PATH: [...localProgramFolders(process.cwd()), variables.PATH].join(delimiter) },
+      signal,
+      givenUp,
+      onOutput(line, isError) {
+        output.add(line, isError);
+        lastLine = stripVTControlCharacters(line).trim() || lastLine;
+      },
+    });
+    if (givenUp.aborted) throw output.failure(command, `did not end within ${minutesMax} minutes`);
+    if (exitCode !== 0) throw output.failure(command, `exited with code ${exitCode}`);
+  } finally {
+    clearInterval(timer);
   }
 }
 
+/** If a migration in Python has prepared SQLite instead of the target's database, it runs again with that database in its place. */
+async function migrateAt(
+  url: string,
+  command: readonly string[],
+  given: NodeJS.ProcessEnv,
+  setting: MigrationSetting,
+): Promise<void> {
+  const logs = await mkdtemp(join(setting.folder, 'logs-'));
+  const variables = {
+    ...given,
+    PYTHONPATH: interpreterVariables(await writeAdapters(setting.folder), given).PYTHONPATH,
+  };
+  await migrate(command, { ...variables, FTEST_HARVEST_LOGS: logs }, setting);
+  const hasOpenedSqlite = [...new AdapterLogs(logs).read()].some(([, { event }]) => event === 'sqlite');
+  if (!hasOpenedSqlite || (await copiers[protocolOfUrl(url)!].tableNames!(url)).length > 0) return;
+  setting.announce("the migration has used SQLite, so it runs again with the target's database in its place");
+  await migrate(command, { ...variables, FTEST_HARVEST_DATABASE: url }, setting);
+}
+
 const executeAt =
-  (url: string, { isolation, folder, signal, announce }: MigrationSetting): Execute =>
-  async (command, own, scratchServers) => {
-    const variables: NodeJS.ProcessEnv = { ...withTlsVariables(folder), DISABLE_SPRING: '1', ...own };
-    const output = newCommandOutput();
-    const givenUp = AbortSignal.timeout(minutesMax * 60_000);
-    const relays: Server[] = [];
-    let [seconds, lastLine] = [0, ''];
-    const timer = setInterval(() => {
-      seconds += progress.everyS;
-      const quoted = displayText(truncate(maskCredentials(lastLine), progress.lineLengthMax));
-      announce(`migrating for ${seconds} s${quoted && `: ${quoted}`}`);
-    }, 1000 * progress.everyS);
-    try {
-      for (const each of [url, ...scratchServers.map(({ port }) => `redis://127.0.0.1:${port}`)]) {
-        const listener = await isolation.namespaces.listen({ port: Number(new URL(each).port) });
-        relays.push(listener.on('connection', (socket) => relay(socket, each)));
-      }
-      const { exitCode } = await isolation.run({
-        command: command.map(shellWord).join(' '),
-        variables: { ...variables, PATH: [...localProgramFolders(process.cwd()), variables.PATH].join(delimiter) },
-        signal,
-        givenUp,
-        onOutput(line, isError) {
-          output.add(line, isError);
-          lastLine = stripVTControlCharacters(line).trim() || lastLine;
-        },
-      });
-      if (givenUp.aborted) throw output.failure(command, `did not end within ${minutesMax} minutes`);
-      if (exitCode !== 0) throw output.failure(command, `exited with code ${exitCode}`);
-    } finally {
-      clearInterval(timer);
-      for (const listener of relays) listener.close();
-    }
+  (url: string, setting: MigrationSetting): Execute =>
+  (command, own, scratchServers) => {
+    const variables: NodeJS.ProcessEnv = { ...withTlsVariables(setting.folder), DISABLE_SPRING: '1', ...own };
+    const urls = [url, ...scratchServers.map(({ port }) => `redis://127.0.0.1:${port}`)];
+    return withRelays(setting.isolation.namespaces, urls, settingsOf('', variables), () =>
+      migrateAt(url, command, variables, setting),
+    );
   };
 
 /** The migration can reach only the server with this URL, and its scratch servers. */

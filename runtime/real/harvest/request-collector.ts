@@ -17,6 +17,7 @@ import { copiers } from '../../harvest/copies/copiers.ts';
 import { VariableCounts } from '../../harvest/suite-variables.ts';
 import type { GatedRequest } from '../../holds/gates.ts';
 import type { AdapterLogs, BeginEvent, EndEvent, VariablesEvent } from './adapter-logs.ts';
+import { ServerObserver } from './server-observer.ts';
 import { type SqlSchema, sqliteRequestOf } from './sqlite-requests.ts';
 import type { SuiteConnection } from './suite-connection.ts';
 import type { TemporaryDatabase } from './temporary-databases.ts';
@@ -49,6 +50,7 @@ export class RequestCollector {
   readonly sqlitePlaces = new Set<string>();
   /** The variables of the writing requests. */
   readonly variables = new VariableCounts();
+  readonly server: ServerObserver;
   requestCount = 0;
   usesSqlite = false;
   #usesSqlServer = false;
@@ -71,6 +73,7 @@ export class RequestCollector {
     schemas: readonly SqlSchema[],
     tests?: readonly string[],
   ) {
+    this.server = new ServerObserver(databases, schemas);
     this.#schemas = schemas;
     this.#tests = tests;
     this.#logs = logs;
@@ -118,6 +121,8 @@ export class RequestCollector {
       if (event.event === 'advice') this.advice.add(event.text);
       else if (event.event === 'sqlite') this.sqlitePlaces.add(event.place);
       else if (event.event === 'variables') this.#environments.set(processId, event.values);
+      else if (event.event === 'application') this.server.noteApplication(processId, event.application);
+      else if (event.event === 'schema') this.server.noteDefinitions(processId, event.sql);
       else if (event.event === 'end') this.#end(event, processId, requests);
       else if (this.#tests?.includes(event.test ?? '') ?? true) this.#begin(event, requests);
     }
@@ -137,7 +142,10 @@ export class RequestCollector {
     if (request === undefined) return;
     this.#addSqlite(request, end, processId);
     if (tablesWritten(request.accesses).every(isOfSessions)) this.#noteReader(request, end);
-    if (request.copied !== undefined) this.variables.add(this.#environments.get(processId) ?? {});
+    if (request.copied !== undefined) {
+      this.variables.add(this.#environments.get(processId) ?? {});
+      this.server.noteWritingRequest(processId);
+    }
     this.#concluded = Promise.all([this.#concluded, request.copied]).then(() =>
       this.#conclude(request, end, processId),
     );
@@ -151,9 +159,10 @@ export class RequestCollector {
     this.usesSqlite = true;
     const others = this.#databases.filter(({ name }) => name !== database);
     const copied = request.copied ?? this.#concluded.then(() => this.#copyData(request, processId, others));
-    request.copied = copied.then(() => {
+    request.copied = copied.then(async () => {
       if (typeof request.data === 'object')
         request.data = typeof data === 'string' ? data : { ...request.data, [database]: data };
+      if (typeof data === 'object') await this.server.noteData(processId, { [database]: data }, () => undefined);
     });
   }
 
@@ -167,14 +176,17 @@ export class RequestCollector {
   }
 
   async #copyData(request: OpenRequest, processId: number, databases = this.#databases): Promise<void> {
+    const connectionTo = (name: string): SuiteConnection | undefined =>
+      [...this.#recent].findLast((each) => each.database.name === name && each.belongsTo(processId));
     const copies = databases.map(async ({ name, protocol, url }) => {
-      const connection = [...this.#recent].findLast((each) => each.database.name === name && each.belongsTo(processId));
+      const connection = connectionTo(name);
       const { read } = copiers[protocol];
       return [name, await (connection?.lend((query) => read(connection.url, query)) ?? read(url))] as const;
     });
     const results = await Promise.allSettled(copies);
     const entries = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
     request.data ??= entries.length === copies.length ? Object.fromEntries(entries) : 'unreadable';
+    await this.server.noteData(processId, Object.fromEntries(entries), (name) => connectionTo(name)?.url);
   }
 
   #conclude({ begin, accesses, copied, data = 'unreadable' }: OpenRequest, end: EndEvent, processId: number): void {

@@ -1,7 +1,9 @@
 /** Starts only a target's databases, as local processes with their schema and migration. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
+import type { Accounts } from '../../../harness/harvest/suite-server.ts';
 import type { Test } from '../../../harness/spec/resolved-test.ts';
 import { type ContainerSystem, type Endpoint, identityPorts } from '../../../harness/systems/container-system.ts';
 import type { DatabaseProtocol } from '../../../harness/systems/database-protocol.ts';
@@ -13,6 +15,7 @@ import type { Reaper } from '../../os/reaper.ts';
 import { entryPathOf } from '../../servers/initial-data.ts';
 import { LoopbackMachine } from '../loopback/machine.ts';
 import { isolatedMigrationOf, type MigrationSetting } from './isolated-migration.ts';
+import { logins } from './logins/logins.ts';
 
 export interface TemporaryDatabase {
   readonly name: string;
@@ -21,6 +24,7 @@ export interface TemporaryDatabase {
   readonly url: string;
   /** The port at which the suite expects it. */
   readonly usualPort: number;
+  readonly accounts: Accounts;
   /** Present if it has a migration, which the simulator then need not repeat. */
   readonly migrated?: MigratedData | undefined;
 }
@@ -29,6 +33,20 @@ export interface DatabasesSetting extends MigrationSetting {
   readonly test: Test;
   readonly system: ContainerSystem;
   readonly reaper: Reaper;
+  /** Whether the SQL databases start empty. */
+  readonly skipsMigration: boolean;
+  /** Whether commands get the target's `defaultEnvironment`. */
+  readonly usesDefaults: boolean;
+}
+
+/** The target's schema or migration has failed. */
+export class PreparationFailed extends Error {
+  override readonly cause: Error;
+
+  constructor(cause: Error) {
+    super(cause.message);
+    this.cause = cause;
+  }
 }
 
 const host = '127.0.0.1';
@@ -68,7 +86,7 @@ async function startDatabase(
   name: string,
   database: Database,
   machine: LoopbackMachine,
-  { test, system, signal, announce }: DatabasesSetting,
+  { test, system, signal, announce, skipsMigration, usesDefaults }: DatabasesSetting,
 ): Promise<TemporaryDatabase> {
   const id = `${name}1`;
   const place = machine.placeOf(id, []);
@@ -80,11 +98,24 @@ async function startDatabase(
     ports: place.ports,
     address: `${host}:${place.ports[usualPort]}`,
   };
-  const plan = system.plan({ ...place, id, role: name, address: host, options: test.targetOptions, urls: {} });
+  const changed = { replacedSchema: skipsMigration ? [] : undefined, omitsDefaults: !usesDefaults };
+  const plan = system.plan({
+    ...place,
+    ...changed,
+    id,
+    role: name,
+    address: host,
+    options: test.targetOptions,
+    urls: {},
+  });
   const { sandbox, initialize } = await machine.sandboxOf(id, plan);
   const log: string[] = [];
   await sandbox.create();
-  const prepared = await initialize?.(endpoint, announce);
+  const prepared = await initialize?.(endpoint, announce).catch((error) => {
+    const isOfTarget =
+      Boolean(plan.preparation?.activity) && (error instanceof RuntimeFailed || error instanceof BadInput);
+    throw isOfTarget ? new PreparationFailed(error) : error;
+  });
   const migrated = plan.preparation?.migrate && { prepared, volumes: plan.volumes!.map((volume) => readTree(volume)) };
   await sandbox.attach((line) => log.push(line) > start.logLinesMax && log.shift());
   await sandbox.start();
@@ -96,5 +127,6 @@ async function startDatabase(
     await sleep(start.pauseMs, undefined, { signal });
   }
   const url = superuserUrlOf(database, host, place.ports);
-  return { name, protocol: protocolOfUrl(url)!, url, usualPort, migrated };
+  const protocol = protocolOfUrl(url)!;
+  return { name, protocol, url, usualPort, accounts: await logins[protocol].accountsAt(url), migrated };
 }

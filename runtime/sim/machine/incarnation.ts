@@ -1,11 +1,13 @@
 /** The simulated machines, and the incarnations of the programs that run on them. */
 import { AsyncResource } from 'node:async_hooks';
+import type { BoundAddress } from '../../../harness/harvest/suite-server.ts';
 import type { Random } from '../../../harness/support/random.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
 import { type Attachment, isInSubnet, type Subnet } from '../../pods/attachments.ts';
 import { NodeClock } from '../timed/clock.ts';
 import { clientLatency } from '../timed/latency.ts';
 import type { Failpoints } from './failpoints.ts';
+import type { DatabaseEntrance } from './network/database-entrances.ts';
 import type { World } from './world.ts';
 
 /** A slowed machine runs for a part of each such period, as under a CPU quota. */
@@ -31,8 +33,10 @@ export class Machine {
   onClockChange: (() => void) | undefined;
   /** Set if the machine replaces an outside service. */
   standIn: { readonly host: string; readonly protocol: 'http' | 'smtp' } | undefined;
-  /** Whether the machine is a database whose clients may use TLS, although its server has none. */
-  offersTls = false;
+  /** Set if the machine is a database of a harvest. */
+  entrance: DatabaseEntrance | undefined;
+  /** Set if the connections of other machines to one port go to another listener. */
+  forwarding: { readonly port: number; readonly to: BoundAddress } | undefined;
   /** The paths of the files that a harvest has generated, and that the real disk therefore lacks. */
   generatedFiles: ReadonlySet<string> = new Set();
   /** Set in a container. Returns the real path of the file of which one of its own is a copy. */

@@ -11,7 +11,14 @@ import type {
   Roles,
   ScratchServer,
 } from '../../../harness/systems/container-system.ts';
-import { type Database, databaseOf, databaseOfNode, databasePorts, urlOf } from '../../../harness/systems/databases.ts';
+import {
+  type Database,
+  databaseOf,
+  databaseOfNode,
+  databasePorts,
+  isSqlDatabase,
+  urlOf,
+} from '../../../harness/systems/databases.ts';
 import { checkStandIns, hostOfNode, refusalOperations, roleOfHost } from '../../../harness/systems/stand-ins.ts';
 import { displayList } from '../../../history/display.ts';
 import { mysqlKind } from './mysql/kind.ts';
@@ -90,6 +97,21 @@ const scratchDatabasesOf = (databases: Readonly<Record<string, Database>>): read
       serverAt: (port) => kindOf(database).scratchServer!(database, port),
     }));
 
+function asPlaced(
+  database: Database,
+  { replacedSchema, omitsDefaults }: Placement,
+  { defaultEnvironment }: ContainerSystem,
+): Database {
+  if (!isSqlDatabase(database)) return database;
+  const { migrate, migrateEnvironment, ...withoutMigration } = database;
+  if (replacedSchema !== undefined) return { ...withoutMigration, schema: replacedSchema };
+  if (migrate === undefined || defaultEnvironment === undefined || omitsDefaults) return database;
+  return {
+    ...database,
+    migrateEnvironment: (url, urls) => ({ ...defaultEnvironment, ...migrateEnvironment?.(url, urls) }),
+  };
+}
+
 /** Expanding a target twice, as `extendTarget` does, has the same result as expanding it once. */
 export function withDatabases<System extends ContainerSystem>(system: System): System {
   const { databases = {}, standIns = {}, roles, clientPorts, peerPorts, operations = [] } = system;
@@ -142,7 +164,11 @@ export function withDatabases<System extends ContainerSystem>(system: System): S
       if (hostOfNode(system, placement.id) !== undefined) return { command: ['node', 'stand-in'] };
       const database = databaseOf(system, placement.role);
       if (database === undefined) return system.plan(placement);
-      const plan = kindOf(database).plan(database, placement, scratchDatabasesOf(databases));
+      const plan = kindOf(database).plan(
+        asPlaced(database, placement, system),
+        placement,
+        scratchDatabasesOf(databases),
+      );
       return database.image === undefined ? plan : { ...plan, image: { image: database.image }, simulator: 'image' };
     },
     watcherOf(role) {

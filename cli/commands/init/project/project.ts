@@ -94,6 +94,7 @@ export class Project {
   readonly #declarations: Declarations;
   readonly #frameworks: readonly Framework[];
   #variables: Variables | undefined;
+  #frameworkVariables: Readonly<Record<string, string>> | undefined;
 
   constructor(files: ProjectFiles, language: Language) {
     this.language = language;
@@ -169,10 +170,18 @@ export class Project {
   get variables(): Variables {
     this.#variables ??= new Map([
       ...variablesOf(this.#files, this.language, this.#declarations),
+      ...Object.entries(this.frameworkVariables),
+    ]);
+    return this.#variables;
+  }
+
+  /** The variables that the language and the frameworks need. */
+  get frameworkVariables(): Readonly<Record<string, string>> {
+    this.#frameworkVariables ??= Object.fromEntries([
       ...Object.entries(this.language.variables ?? {}),
       ...this.#frameworks.flatMap(({ variables }) => Object.entries(variables?.(this.#files, this.sqlServer) ?? {})),
     ]);
-    return this.#variables;
+    return this.#frameworkVariables;
   }
 
   /** The settings that the variable NODE_CONFIG can override. */

@@ -21,14 +21,15 @@ export async function initializedIn(cwd, ...flags) {
   const module = { exports: {} };
   const compiled = transformSync(read('ftest.config.ts'), { loader: 'ts', format: 'cjs' }).code;
   new Function('module', 'require', compiled)(module, () => ({ defineTarget, defineConfig() {}, defineScenario() {} }));
-  const { plan, clientPorts, databases, roles } = module.exports.myApp;
+  const { plan, clientPorts, databases, roles, defaultEnvironment } = module.exports.myApp;
   const planOf = (role) =>
     plan({ role, urls: databases.db?.kind.startsWith('m') ? mysqlUrls : urls, ports: { [clientPorts[0]]: 99 } });
   const ownRoles = Object.keys(roles).filter((role) => !(role in databases));
   const { steps } = parse(read('.github/workflows/ftest.yml')).jobs.ftest;
   return {
     ...Object.fromEntries(ownRoles.map((role) => [role, planOf(role).command.join(' ')])),
-    environment: planOf('app').environment,
+    environment: { ...defaultEnvironment, ...planOf('app').environment },
+    defaultEnvironment,
     migrate: databases.db?.migrate?.join(' '),
     kind: databases.db?.kind,
     schema: databases.db?.schema,

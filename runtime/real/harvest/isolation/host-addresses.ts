@@ -3,6 +3,7 @@
  * which certificate it needs, because many database clients do not send the name.
  */
 
+import type { Socket } from 'node:net';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 
 const addresses = new Map<string, Buffer>();
@@ -12,3 +13,7 @@ export const addressOfHost = (name: string): Buffer =>
 
 export const hostAt = (address: string | undefined): string | undefined =>
   [...addresses].findLast(([, bytes]) => bytes.join('.') === address)?.[0];
+
+/** Returns the address that the client of an accepted connection has called. */
+export const ipv4AddressOf = ({ localAddress = '' }: Socket): string | undefined =>
+  /\d+(?:\.\d+){3}$/.exec(localAddress)?.[0];

@@ -1,6 +1,7 @@
 /** The start of a connection from a suite or a migration. ftest ends its TLS and accepts any credentials, so the rest is plain. */
 
 import { connect, type Socket } from 'node:net';
+import type { Login } from '../../../harvest/logins/login-choice.ts';
 
 export interface LoggedIn {
   /** The decrypted stream. It is paused, like the server's. */
@@ -13,8 +14,8 @@ export interface LoggedIn {
   readonly handshake?: Readonly<Record<'greeting' | 'login' | 'result', Buffer>>;
 }
 
-/** Creates the user and the database that a client names. */
-export type Admit = (user: string, database: string) => Promise<void>;
+/** Resolves with the login that a client gets, once its user and its database exist. */
+export type Admit = (named: Login) => Promise<Login>;
 
 /**
  * Rejects if either side closes the connection, or does not speak the protocol.

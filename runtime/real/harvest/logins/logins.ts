@@ -1,14 +1,16 @@
+import type { Accounts } from '../../../../harness/harvest/suite-server.ts';
 import type { DatabaseProtocol } from '../../../../harness/systems/database-protocol.ts';
 import type { Admit, LogIn } from './login.ts';
-import { logInToMysql } from './mysql.ts';
+import { accountsOfMysql, logInToMysql } from './mysql.ts';
 import { mysqlAdmitter } from './mysql-admitter.ts';
-import { logInToPostgres } from './postgres.ts';
+import { accountsOfPostgres, logInToPostgres } from './postgres.ts';
 import { postgresAdmitter } from './postgres-admitter.ts';
 import { logInToRedis } from './redis.ts';
 
 /** The ways in which clients find and enter one kind of database. */
 interface Logins {
   readonly logIn: LogIn;
+  accountsAt(url: string): Promise<Accounts>;
   /** Prepares a temporary server for a suite. */
   admitter?(url: string): Promise<Admit>;
   /** Matches the paths of such a server's Unix sockets. */
@@ -21,6 +23,7 @@ interface Logins {
 export const logins: Readonly<Record<DatabaseProtocol, Logins>> = {
   postgres: {
     logIn: logInToPostgres,
+    accountsAt: accountsOfPostgres,
     admitter: postgresAdmitter,
     socketPath: /\/\.s\.PGSQL\.\d+$/,
     portVariable: 'PGPORT',
@@ -28,10 +31,16 @@ export const logins: Readonly<Record<DatabaseProtocol, Logins>> = {
   },
   mysql: {
     logIn: logInToMysql,
+    accountsAt: accountsOfMysql,
     admitter: mysqlAdmitter,
     socketPath: /\/(?:mysql|mariadb)d?\.sock$/,
     portVariable: 'MYSQL_TCP_PORT',
     defaults: (socketPath) => ({ MYSQL_UNIX_PORT: socketPath }),
   },
-  redis: { logIn: logInToRedis, socketPath: /\/(?:redis|valkey)[^/]*\.sock$/, portVariable: 'REDIS_PORT' },
+  redis: {
+    logIn: logInToRedis,
+    accountsAt: async () => ({ users: [], databases: [] }),
+    socketPath: /\/(?:redis|valkey)[^/]*\.sock$/,
+    portVariable: 'REDIS_PORT',
+  },
 };

@@ -3,21 +3,14 @@
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { isAccepted, type MysqlClient, usingMysql } from '../../../../harness/sql/mysql-client.ts';
 import { quotedName } from '../../../../harness/sql/mysql-syntax.ts';
+import { definitionsIn } from '../mysql-objects.ts';
 import type { Admit } from './login.ts';
-
-const objectsQuery = `SELECT IF(table_type = 'VIEW', 'View', 'Table') AS kind, table_name AS name
-    FROM information_schema.tables WHERE table_schema = DATABASE()
-  UNION ALL SELECT IF(routine_type = 'FUNCTION', 'Function', 'Procedure'), routine_name
-    FROM information_schema.routines WHERE routine_schema = DATABASE()
-  UNION ALL SELECT 'Trigger', trigger_name FROM information_schema.triggers WHERE trigger_schema = DATABASE()`;
 
 /** Returns the statements that recreate the current database in another one. Rows are copied before their triggers. */
 async function dump(client: MysqlClient, source: string): Promise<readonly string[]> {
   const statements: string[] = [];
-  for (const { kind, name } of await client.rowsOf(objectsQuery)) {
-    const object = quotedName(name);
-    const [shown = {}] = await client.rowsOf(`SHOW CREATE ${kind} ${object}`);
-    statements.push(shown[`Create ${kind}`] ?? shown['SQL Original Statement']);
+  for (const { kind, quotedName: object, definition } of await definitionsIn(client)) {
+    statements.push(definition);
     if (kind !== 'Table') continue;
     const columns = (await client.rowsOf(`SHOW COLUMNS FROM ${object}`))
       .filter(({ Extra }) => !/VIRTUAL|STORED/.test(Extra))
@@ -49,6 +42,9 @@ export async function mysqlAdmitter(url: string): Promise<Admit> {
   // A client's login waits during the copy.
   await usingMysql(withoutDatabase, (client) => client.rowsOf('SET GLOBAL connect_timeout = 600'));
   const admitted = new Map([[source, Promise.resolve()]]);
-  return (_, name) =>
-    getOrInsert(admitted, name, () => usingMysql(withoutDatabase, (client) => copyDatabase(client, source, name)));
+  const copyTo = (name: string) => usingMysql(withoutDatabase, (client) => copyDatabase(client, source, name));
+  return async (named) => {
+    await getOrInsert(admitted, named.database, () => copyTo(named.database));
+    return named;
+  };
 }

@@ -1,33 +1,29 @@
-/**
- * Logs any client in to MySQL as the superuser. ftest answers the server's challenges itself, and passes on only the result. See
- * https://dev.mysql.com/doc/dev/mysql-server/latest/page_protocol_connection_phase.html.
- */
+/** Logs any client in to MySQL as the superuser. ftest answers the server's challenges itself, and passes on only the result. */
 
-import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { Fields } from '../../../protocols/mysql/packets.ts';
+import type { Accounts } from '../../../../harness/harvest/suite-server.ts';
+import { usingMysql } from '../../../../harness/sql/mysql-client.ts';
+import {
+  cachingMethod,
+  encodeLogin,
+  fixedLoginBytes,
+  type MysqlLogin,
+  nativeMethod,
+  packetOf,
+  proofOf,
+  readGreeting,
+  readLogin,
+  readMethodSwitch,
+  replies,
+} from '../../../harvest/logins/mysql-handshake.ts';
 import { type LogIn, take } from './login.ts';
 import { decrypted } from './tls.ts';
 
-const capabilities = { database: 1 << 3, ssl: 1 << 11, plugin: 1 << 19, longProof: 1 << 21 };
-const replies = { moreData: 1, switchMethod: 0xfe, error: 0xff };
 const fastLoginSucceeded = 3;
-const nativeMethod = 'mysql_native_password';
-const cachingMethod = 'caching_sha2_password';
-
-/** The fields of a login before the user's name. A request for TLS has only these. */
-const fixedLoginBytes = 32;
-const nonceBytes = 20;
 
 interface Packet {
   readonly sequence: number;
   readonly payload: Buffer;
-}
-
-interface Credentials {
-  readonly user: string;
-  readonly method: string;
-  readonly proof: Buffer;
 }
 
 async function takePacket(socket: Socket): Promise<Packet> {
@@ -36,65 +32,13 @@ async function takePacket(socket: Socket): Promise<Packet> {
   return { sequence: header[3]!, payload: size === 0 ? Buffer.alloc(0) : await take(socket, size) };
 }
 
-function packetOf(sequence: number, payload: Buffer): Buffer {
-  const header = Buffer.of(0, 0, 0, sequence);
-  header.writeUIntLE(payload.length, 0, 3);
-  return Buffer.concat([header, payload]);
-}
-
-/** Returns the server's challenge, and a copy of its greeting that offers TLS. */
-function readGreeting(payload: Buffer): { readonly nonce: Buffer; readonly withTls: Buffer } {
-  const withTls = Buffer.from(payload);
-  const fields = new Fields(withTls, 1);
-  fields.terminatedString();
-  const [_connectionId, nonceStart, _filler, flags, _settings, nonceEnd] = [4, 8, 1, 2, 16, 12].map((count) =>
-    fields.bytes(count),
-  );
-  flags!.writeUInt16LE(flags!.readUInt16LE() | capabilities.ssl);
-  return { nonce: Buffer.concat([nonceStart!, nonceEnd!]), withTls };
-}
-
-/** The other method is caching_sha2_password. Its short form suffices, because ftest has logged in before. */
-function proofOf(method: string, password: string, nonce: Buffer): Buffer {
-  const isNative = method === nativeMethod;
-  const hash = (...parts: readonly Buffer[]): Buffer =>
-    createHash(isNative ? 'sha1' : 'sha256')
-      .update(Buffer.concat(parts))
-      .digest();
-  const secret = hash(Buffer.from(password));
-  const mask = isNative ? hash(nonce, hash(secret)) : hash(hash(secret), nonce);
-  return Buffer.from(secret.map((byte, at) => byte ^ mask[at]!));
-}
-
-/** Returns the names in a client's login, and the same login for the superuser without TLS. */
-function rewriteLogin(
-  payload: Buffer,
-  { username, password }: URL,
-  nonce: Buffer,
-): Credentials & { readonly database: string; readonly login: Buffer } {
-  const fields = new Fields(payload);
-  const fixed = Buffer.from(fields.bytes(fixedLoginBytes));
-  const flags = fixed.readInt32LE();
-  fixed.writeInt32LE((flags & ~capabilities.ssl) | capabilities.plugin | capabilities.database);
-  const user = String(fields.terminatedString());
-  const proof = fields.bytes(flags & capabilities.longProof ? fields.count() : fields.integer(1));
-  const database = flags & capabilities.database ? fields.terminatedString() : Buffer.alloc(0);
-  const method = flags & capabilities.plugin ? String(fields.terminatedString()) : '';
-  const own = proofOf(nativeMethod, password, nonce);
-  const credentials = [Buffer.from(`${username}\0`), Buffer.of(own.length), own];
-  const parts = [fixed, ...credentials, database, Buffer.from(`\0${nativeMethod}\0`), fields.bytes()];
-  return { user, method, proof, database: String(database), login: packetOf(1, Buffer.concat(parts)) };
-}
-
 /** Resolves with the payload that accepts or refuses the login. */
 async function answerChallenges(server: Socket, password: string): Promise<Buffer> {
   for (;;) {
     const { sequence, payload } = await takePacket(server);
-    if (payload[0] === replies.switchMethod) {
-      const fields = new Fields(payload, 1);
-      const method = String(fields.terminatedString());
-      server.write(packetOf(sequence + 1, proofOf(method, password, fields.bytes(nonceBytes))));
-    } else if (payload[0] !== replies.moreData) return payload;
+    if (payload[0] === replies.switchMethod)
+      server.write(packetOf(sequence + 1, proofOf(readMethodSwitch(payload), password)));
+    else if (payload[0] !== replies.moreData) return payload;
     else if (payload[1] !== fastLoginSucceeded) throw new Error('the server has not cached the password');
   }
 }
@@ -105,7 +49,7 @@ async function answerChallenges(server: Socket, password: string): Promise<Buffe
  */
 async function acceptProof(
   client: Socket,
-  { method, proof }: Credentials,
+  { method, proof }: MysqlLogin,
   sequence: number,
   nonce: Buffer,
 ): Promise<number> {
@@ -134,11 +78,23 @@ export const logInToMysql: LogIn = async (socket, server, url, admit) => {
   const client = asksForTls ? await decrypted(socket) : socket;
   const { sequence, payload } = asksForTls ? await takePacket(client) : first;
   const superuser = new URL(url);
-  const { database, login, ...credentials } = rewriteLogin(payload, superuser, nonce);
-  if (database !== '') await admit?.(credentials.user, database);
+  const named = readLogin(payload);
+  const { database } = (named.database === '' ? undefined : await admit?.(named)) ?? named;
+  const proof = proofOf({ method: nativeMethod, nonce }, superuser.password);
+  const login = encodeLogin({ ...named, user: superuser.username, database, method: nativeMethod, proof });
   server.write(login);
-  const lastSequence = await acceptProof(client, credentials, sequence, nonce);
+  const lastSequence = await acceptProof(client, named, sequence, nonce);
   const result = packetOf(lastSequence + 1, await answerChallenges(server, superuser.password));
   client.write(result);
   return { client, database: database || undefined, handshake: { greeting: packetOf(0, greeting), login, result } };
 };
+
+export const accountsOfMysql = (url: string): Promise<Accounts> =>
+  usingMysql(url, async (client) => {
+    const namesIn = async (sql: string): Promise<string[]> =>
+      (await client.rowsOf(sql)).map(({ name }) => String(name));
+    return {
+      users: await namesIn("SELECT user AS name FROM mysql.user WHERE host <> 'localhost'"),
+      databases: await namesIn('SELECT schema_name AS name FROM information_schema.schemata'),
+    };
+  });

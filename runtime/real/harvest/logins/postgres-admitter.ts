@@ -51,5 +51,8 @@ export async function postgresAdmitter(url: string): Promise<Admit> {
         )
         .catch(() => {});
     });
-  return (user, database) => getOrInsert(admitted, `${user}\0${database}`, () => create(user, database));
+  return async (named) => {
+    await getOrInsert(admitted, `${named.user}\0${named.database}`, () => create(named.user, named.database));
+    return named;
+  };
 }

@@ -1,10 +1,12 @@
 /** Reads the start of a connection to PostgreSQL, which itself checks no password. */
 
+import type { Accounts } from '../../../../harness/harvest/suite-server.ts';
+import { usingPostgres } from '../../../../harness/sql/postgres-client.ts';
+import { loginIn, withLogin } from '../../../harvest/logins/postgres-startup.ts';
 import { isSslRequest } from '../../../protocols/postgres.ts';
 import { type LogIn, peek, take } from './login.ts';
 import { decrypted } from './tls.ts';
 
-const protocolVersion = 3;
 const gssRequestCode = 80_877_104;
 
 export const logInToPostgres: LogIn = async (socket, _server, _url, admit) => {
@@ -14,11 +16,15 @@ export const logInToPostgres: LogIn = async (socket, _server, _url, admit) => {
       await new Promise((resolve) => client.write(isSslRequest(message) ? 'S' : 'N', resolve));
       continue;
     }
-    const pairs = message.readInt16BE(4) === protocolVersion ? message.toString('utf8', 8) : '';
-    const parameters = new Map([...pairs.matchAll(/([^\0]+)\0([^\0]*)\0/g)].map(([, name, value]) => [name, value]));
-    const user = parameters.get('user');
-    const database = parameters.get('database') || user;
-    if (user !== undefined) await admit?.(user, database!);
-    return { client, database, unsent: message };
+    const named = loginIn(message);
+    if (named === undefined) return { client, unsent: message };
+    const login = (await admit?.(named)) ?? named;
+    return { client, database: login.database, unsent: withLogin(message, login) };
   }
 };
+
+export const accountsOfPostgres = (url: string): Promise<Accounts> =>
+  usingPostgres(url, async (client) => {
+    const users = 'array(SELECT rolname::text FROM pg_roles WHERE rolcanlogin) AS users';
+    return (await client.query(`SELECT ${users}, array(SELECT datname::text FROM pg_database) AS databases`)).rows[0];
+  });

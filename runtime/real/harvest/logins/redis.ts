@@ -1,6 +1,7 @@
-/** Logs any client in to Redis. Its default user accepts every password, but only if the client names that user. */
+/** Reads the start of a connection to Redis. */
 
 import type { Socket } from 'node:net';
+import { asDefaultUser, encodeCommand, mayLogIn } from '../../../harvest/logins/redis-login.ts';
 import { type LogIn, peek, take } from './login.ts';
 import { decrypted } from './tls.ts';
 
@@ -16,19 +17,13 @@ async function takeCount(client: Socket): Promise<number> {
 const takeWord = async (client: Socket): Promise<string> =>
   (await take(client, (await takeCount(client)) + 2)).toString('latin1').slice(0, -2);
 
-const encode = (words: readonly string[], count = words.length): Buffer =>
-  Buffer.from(`*${count}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`, 'latin1');
-
 /** Only the first command is read, because a server with a password refuses any command before the login. */
 export const logInToRedis: LogIn = async (socket) => {
   const client = await decrypted(socket);
   if (String(await peek(client, 1)) !== '*') return { client };
   const count = await takeCount(client);
   const words = [await takeWord(client)];
-  const command = words[0]!.toUpperCase();
-  if (command !== 'AUTH' && command !== 'HELLO') return { client, unsent: encode(words, count) };
+  if (!mayLogIn(words[0]!)) return { client, unsent: encodeCommand(words, count) };
   while (words.length < count) words.push(await takeWord(client));
-  const at = words.findIndex((word) => word.toUpperCase() === 'AUTH');
-  if (at !== -1) words.splice(at + 1, 2, 'default', 'any');
-  return { client, unsent: encode(words) };
+  return { client, unsent: encodeCommand(asDefaultUser(words)) };
 };

@@ -10,7 +10,7 @@ import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { tlsOnlyIfRequired } from '../../../harvest/adapter-files.ts';
 import { startsTls } from '../../../holds/framers.ts';
 import { authorityPem, certificateOf, privateKeyPemOf } from '../../../sim/machine/tls/authority.ts';
-import { hostAt } from '../isolation/host-addresses.ts';
+import { hostAt, ipv4AddressOf } from '../isolation/host-addresses.ts';
 import { peek } from './login.ts';
 
 const contexts = new Map<string, SecureContext>();
@@ -26,7 +26,7 @@ const contextFor = (host: string, address?: string): SecureContext =>
 /** Returns the decrypted stream if the client's next bytes start TLS, and otherwise the socket itself. */
 export async function decrypted(client: Socket): Promise<Socket> {
   if (!startsTls(await peek(client, 1))) return client;
-  const address = /\d+(?:\.\d+){3}$/.exec(client.localAddress ?? '')?.[0];
+  const address = ipv4AddressOf(client);
   return new TLSSocket(client, {
     isServer: true,
     secureContext: contextFor(hostAt(address) ?? 'localhost', address),

@@ -38,7 +38,7 @@ function keysOf({ test, journal }: Session, points: readonly TrialCheckpoint[]):
     'setUpService' in test.system && test.service.name,
   ];
   const scenario = bootPrepare || bootRequests !== undefined ? [spec.workload, bootRequests, audit] : [];
-  const harvest = spec.trial?.source.kind === 'harvest' && spec.trial.source.folder;
+  const harvest = spec.trial?.source.kind === 'harvest' && [spec.trial.source.folder, spec.trial.source.adjustments];
   const trial = [spec.trial?.testSeed, harvest, spec.trial?.loadsStackTags === true, spec.trial?.clockShiftMs];
   const first = [bootSeed, system, scenario, journal.programSteps !== undefined, trial];
   const ofTest = digestOf([spec.trial?.source, specOptions(spec).test]);

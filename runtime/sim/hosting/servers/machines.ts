@@ -39,6 +39,7 @@ import { SimulatedProcess } from '../maelstrom/process.ts';
 import { standInSandboxOf } from '../stand-ins/sandbox.ts';
 import type { Boot } from './boot.ts';
 import { ClientPrograms } from './client-programs.ts';
+import { followSuite, suiteHostsOf } from './harvest-network.ts';
 import { listeningPortsOf } from './port-hints.ts';
 import { SimulatedSandbox } from './sandbox.ts';
 import { simulatedScope } from './scenario-scope.ts';
@@ -103,7 +104,8 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
     const machine = new Machine(this.#world, id, this.#nextAddress(), this.attachments.get(id));
     const { address } = machine;
     this.#machines.set(id, machine);
-    this.network.add(machine, hostNames);
+    this.network.add(machine, [...hostNames, ...suiteHostsOf(machine, this.#test, this.#system)]);
+    followSuite(machine, this.#test, this.#system);
     this.#shareLocalhost(machine);
     const identityPorts = Object.fromEntries(ports.map((port) => [port, port]));
     return { address, host: address, ports: identityPorts, ended: new Promise(() => {}), run: noPod, feed: noPod };
@@ -162,7 +164,6 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
     const outputs = harvest && runAs(undefined, () => readHarvestOutputs(harvest.folder));
     const generated = (database === undefined && plan.container === undefined && outputs?.files) || [];
     machine.generatedFiles = new Set(generated.map(({ path }) => path));
-    machine.offersTls = harvest !== undefined && database !== undefined;
     const canTag = disk instanceof NativeDisk && trial?.loadsStackTags && database === undefined;
     if (canTag) this.#taggingDisks.push(disk);
     let latest = sandboxFor(canTag ? withAdapters(withStackTags(plan), { FTEST_STACK_TAGS: stackTagSwitch }) : plan);
@@ -182,7 +183,7 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
       listeningPorts: async () => listeningPortsOf(machine),
       source: () => latest.first.file,
       async initialize() {
-        const migrated = outputs?.migrated.get(id);
+        const migrated = plan.preparation?.migrate && outputs?.migrated.get(id);
         if (migrated !== undefined && disk instanceof NativeDisk) {
           unpackVolumes(disk, plan, migrated, imageFolder);
           return migrated.prepared;

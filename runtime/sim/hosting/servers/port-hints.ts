@@ -1,5 +1,6 @@
 /** Explains the two usual reasons why a server does not work in the simulator: a wrong port, and a missing database. */
 
+import type { BoundAddress } from '../../../../harness/harvest/suite-server.ts';
 import type { ContainerSystem } from '../../../../harness/systems/container-system.ts';
 import { allDescriptors, anyTitleOf, databasePorts } from '../../../../harness/systems/databases.ts';
 import type { ListeningPort } from '../../../servers/wrong-ports.ts';
@@ -46,6 +47,17 @@ export function listeningHints(world: World, id: string, port: number, clusterFi
   return [
     `${id} listens on ${addresses}, but clients connect to ${machine.address}:${port}: listen on 0.0.0.0 and on the port in ${setting}.`,
   ];
+}
+
+/** Returns the address of a node's server, if clients do not reach it: their port on localhost, or else its only port. */
+export function unreachedListenerOf(world: World, id: string, port: number): BoundAddress | undefined {
+  const [machine, bound = []] = [...world.stateOf(listenersOf).everBound].find(([each]) => each.id === id) ?? [];
+  if (machine === undefined || openPortsOf(machine).includes(port)) return undefined;
+  const listeners = [...bound]
+    .map((text) => text.split(/:(?=\d+$)/))
+    .flatMap(([address, own]) => (own === undefined ? [] : { address: address!, port: Number(own) }));
+  const hasOnePort = listeners.every((each) => each.port === listeners[0]!.port);
+  return listeners.find((each) => each.port === port) ?? (hasOnePort ? listeners[0] : undefined);
 }
 
 /** Returns the ports on which a machine has listened for other machines. */

@@ -1,6 +1,11 @@
 /** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
 
-import { NodeNotReady, RuntimeFailed, SetUpFailed } from '../../../../harness/diagnostics/failures.ts';
+import {
+  HarvestNotStarted,
+  NodeNotReady,
+  RuntimeFailed,
+  SetUpFailed,
+} from '../../../../harness/diagnostics/failures.ts';
 import { describeUnmodelled } from '../../../../harness/results/unmodelled.ts';
 import type { Completion, Execution, Session, StartFailure } from '../../../../harness/run/interfaces.ts';
 import { driveRealTime } from '../../../../harness/run/real-time-driver.ts';
@@ -31,6 +36,7 @@ import { SimulatedStackNodes } from '../stacks/stack-nodes.ts';
 import { Boot } from './boot.ts';
 import { ClusterWatcher } from './cluster-watcher.ts';
 import { frozenNodesOf } from './frozen-nodes.ts';
+import { failedStartOf } from './harvest-network.ts';
 import { imitationWarnings } from './imitations.ts';
 import { intervenerOf } from './interventions.ts';
 import { SimulatedMachines } from './machines.ts';
@@ -188,6 +194,8 @@ async function start(
       ...unmodelled,
     ].join('\n');
     if (!(error instanceof RuntimeFailed)) throw error;
+    const start = error instanceof NodeNotReady ? failedStartOf(world, error.node, session.test, system) : undefined;
+    if (start !== undefined) throw new HarvestNotStarted(error.message, start);
     return startFailureOf(error, session);
   }
 }

@@ -10,6 +10,7 @@ import type { HalfOpenConnection } from '../../../../harness/results/half-open.t
 import { SpecError } from '../../../../harness/spec/spec.ts';
 import { implicitTlsPorts } from '../../../../harness/systems/stand-ins.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
+import type { LoginRewriter } from '../../../harvest/logins/login-rewriters.ts';
 import { isSslRequest } from '../../../protocols/postgres.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import { isClientHello, TlsTerminator } from '../tls/terminator.ts';
@@ -99,6 +100,8 @@ export class ConnectionEnd {
   #gated: GatedInbox | undefined;
   /** Sits between the program and the network, if the program speaks TLS to a stand-in or to a database. */
   #terminator: TlsTerminator | undefined;
+  /** Follows the terminator, until the server of a harvest has logged in to a database. */
+  #login: LoginRewriter | undefined;
   /** Precedes the inbox once data has arrived. */
   #flow: Flow | undefined;
   #inbox: Segment[] = [];
@@ -150,11 +153,25 @@ export class ConnectionEnd {
   }
 
   static connect(owner: Incarnation, to: Machine, remote: Address, local = sourceFor(owner, remote)): ConnectionEnd {
-    const end = new ConnectionEnd(owner, local, to, remote);
+    const entersDatabase = to.entrance?.answersAt(remote.port) && to !== owner.machine;
+    const end =
+      entersDatabase && owner.machine !== owner.world.harness.machine
+        ? ConnectionEnd.#toEntrance(owner, to, remote, local)
+        : new ConnectionEnd(owner, local, to, remote);
     end.#isCaller = true;
     if (to.standIn && implicitTlsPorts.includes(remote.port)) end.#terminator = new TlsTerminator(to.standIn.host);
     end.#traffic.recorder?.connecting(end, to);
     end.#send('syn');
+    return end;
+  }
+
+  static #toEntrance(owner: Incarnation, to: Machine, called: Address, local: Address): ConnectionEnd {
+    const { port } = to.entrance!;
+    const hasOwnAddress = called.port !== port || !to.hasAddress(called.address.replace(/^::ffff:/, ''));
+    const end = hasOwnAddress
+      ? new ConnectionEnd(owner, { ...local, address: owner.machine.address }, to, { address: to.address, port })
+      : new ConnectionEnd(owner, local, to, called);
+    end.#login = to.entrance!.admit(owner.machine, hasOwnAddress);
     return end;
   }
 
@@ -178,7 +195,7 @@ export class ConnectionEnd {
 
   /** Notes that the program speaks TLS. The traffic of a stand-in is decrypted before it enters the network. */
   markEncrypted(): void {
-    this.isEncrypted = this.#to.standIn === undefined && !this.#to.offersTls;
+    this.isEncrypted = this.#to.standIn === undefined && this.#to.entrance === undefined;
   }
 
   /** Sends bytes, and returns false if the writer must wait for `onWritable`. */
@@ -188,14 +205,16 @@ export class ConnectionEnd {
       this.owner.complete(() => onWritable(error), 0);
       return false;
     }
-    const { standIn, offersTls } = this.#to;
-    const bytes = standIn
+    const { standIn, entrance } = this.#to;
+    const plain = standIn
       ? this.#decrypted(written, standIn)
-      : offersTls
+      : entrance
         ? this.#decryptedForDatabase(written)
         : written;
-    if (bytes.length === 0) return true;
+    if (plain.length === 0) return true;
+    const bytes = this.#login?.isDone === false ? this.#login.fromClient(plain) : plain;
     if (!this.#sentLast) this.#applyConnectionFaults();
+    this.#showToLogin(bytes);
     const logRow = this.#traffic.sent(this, this.#to, bytes, this.#isCaller ? this.remote.port : undefined);
     this.#gated?.fromServer(bytes, this.owner.now);
     const { random } = this.#outbound;
@@ -211,6 +230,12 @@ export class ConnectionEnd {
     this.#onWritable = onWritable;
     this.#watchFullWindow();
     return false;
+  }
+
+  /** The client may read a database's message in pieces, so its rewriter gets the message as it is written. */
+  #showToLogin(bytes: Buffer): void {
+    const login = this.peer === undefined ? undefined : this.peer.#login;
+    if (login?.isDone === false) login.fromServer?.(bytes);
   }
 
   #decrypted(bytes: Buffer, { host, protocol }: NonNullable<Machine['standIn']>): Buffer {
@@ -447,7 +472,9 @@ export class ConnectionEnd {
   }
 
   #findListener(): Listener | undefined {
-    const { address, port } = this.remote;
+    const { forwarding } = this.#to;
+    const isForwarded = forwarding?.port === this.remote.port && this.#to !== this.owner.machine;
+    const { address, port } = isForwarded ? forwarding.to : this.remote;
     const listeners = this.#world.stateOf(listenersOf).receivers(this.#to, address, port);
     return chooseReceiver(listeners, this.#world.seed, this.local);
   }

@@ -4,6 +4,7 @@ import { randomStream } from '../../../../harness/support/random.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import type { World } from '../world.ts';
 import type { Address } from './connection.ts';
+import { harvestedDatabasesOf } from './database-entrances.ts';
 import { isLoopback, linksOf } from './links.ts';
 import { type Binding, isLoopbackAlias, type SharedLocalhost, sharedLocalhostOf } from './shared-localhost.ts';
 
@@ -102,6 +103,8 @@ export class Ports<Socket extends BoundSocket> {
 
   /** Returns the machine that gets what a program sends to an address. A host outside the cluster ends the run. */
   route(from: Incarnation, { address, port }: Address): Machine {
+    const database = this.#databaseAt(from, { address, port });
+    if (database !== undefined) return database;
     const machine = from.world.stateOf(linksOf).resolveOrRefuse(from, address);
     const bindings = this.#bindings.get(Number(port));
     if (bindings === undefined || !isLoopback(address.replace(/^::ffff:/, ''))) return machine;
@@ -113,6 +116,15 @@ export class Ports<Socket extends BoundSocket> {
           .flat()
           .filter((each) => each.machine === owner && !this.#allocatedPorts.has(each.port)),
     );
+  }
+
+  /** A database of a harvest answers at every address, except where the application has a server of its own. */
+  #databaseAt({ world, machine }: Incarnation, { address, port }: Address): Machine | undefined {
+    const database = world.stateOf(harvestedDatabasesOf).find(({ entrance }) => entrance!.answersAt(port));
+    if (database === undefined) return undefined;
+    const called = world.stateOf(linksOf).resolve(machine, address);
+    const isVacant = called === undefined || (called === machine && this.#at(machine, port).length === 0);
+    return isVacant || called.entrance !== undefined ? database : undefined;
   }
 
   #remember(machine: Machine, port: number, { address, isIpv6Only }: Socket): void {

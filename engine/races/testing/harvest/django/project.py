@@ -15,7 +15,7 @@ settings.configure(
     DATABASES={
         "default": {
             "ENGINE": "django.db.backends.postgresql",
-            "NAME": database.path[1:],
+            "NAME": "teams",
             "USER": database.username,
             "HOST": database.hostname,
             "PORT": database.port,
@@ -23,7 +23,7 @@ settings.configure(
         }
     },
     FORCE_SCRIPT_NAME="/behind-a-proxy",
-    INSTALLED_APPS=["django.contrib.auth", "django.contrib.contenttypes"],
+    INSTALLED_APPS=["django.contrib.auth", "django.contrib.contenttypes", "django.contrib.postgres"],
     MIDDLEWARE=["django.middleware.csrf.CsrfViewMiddleware", f"{__name__}.teams_middleware"],
     ROOT_URLCONF=__name__,
     SECRET_KEY="only-for-tests",

@@ -12,6 +12,7 @@ from . import protocol  # noqa: F401
 PATCHES = {
     "FTEST_HARVEST_LOGS": {
         "django.core.handlers.base": "for_django.record",
+        "fastapi.applications": "for_starlette.note_fastapi",
         "fastapi.dependencies.utils": "for_fastapi.record",
         "flask.app": "for_flask.record",
         "sqlite3.dbapi2": "for_sqlite.record",
@@ -19,6 +20,13 @@ PATCHES = {
         "unittest.case": "for_unittest.record",
         "unittest.mock": "for_mock.record",
         "werkzeug.test": "for_flask.note_sent_path",
+    },
+    "FTEST_HARVEST_DIALECT": {
+        "sqlalchemy.sql.schema": "for_sqlalchemy.record",
+    },
+    "FTEST_HARVEST_DATABASE": {
+        "django.conf": "sqlite_replacement.for_django",
+        "sqlalchemy.engine.create": "sqlite_replacement.for_sqlalchemy",
     },
     "FTEST_HARVEST_TEMPLATE": {
         "django.db.backends.postgresql.creation": "django_template.use",

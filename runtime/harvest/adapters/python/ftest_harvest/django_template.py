@@ -1,5 +1,6 @@
 """Lets Django copy the migrated database for its tests, instead of applying the same migrations again."""
 
+import contextlib
 import os
 
 TEMPLATE = os.environ.get("FTEST_HARVEST_TEMPLATE")
@@ -12,7 +13,9 @@ def has_same_migrations(connection) -> bool:
     options = {name: value for name, value in connection.settings_dict["OPTIONS"].items() if name != "pool"}
     template = type(connection)({**connection.settings_dict, "NAME": TEMPLATE, "OPTIONS": options}, connection.alias)
     try:
-        with template.cursor() as cursor:
+        # Django's own connect() would make django.contrib.postgres open the default database too, which may not exist yet.
+        raw = template.get_new_connection(template.get_connection_params())
+        with contextlib.closing(raw), raw.cursor() as cursor:
             cursor.execute("SELECT app, name FROM django_migrations WHERE current_setting('is_superuser') = 'on'")
             applied = set(cursor.fetchall())
         on_disk = MigrationLoader(None, ignore_no_migrations=True).disk_migrations
@@ -21,8 +24,6 @@ def has_same_migrations(connection) -> bool:
     except Exception:
         # Django then migrates as usual, and reports any real problem itself.
         return False
-    finally:
-        template.close()
 
 
 def use(module) -> None:

@@ -5,7 +5,7 @@ import os
 import re
 import threading
 
-from . import protocol
+from . import application_origin, protocol
 
 # The server keeps its own databases, with their transaction mode, and everything that is read only at its start.
 SERVER_SETTINGS = (
@@ -72,6 +72,7 @@ def _context_of(request):
 
 
 def _begin(_handler, request):
+    application_origin.report_django()
     body = request._stream.read()
     request._stream = io.BytesIO(body)
     headers = {"Host": request.META.get("SERVER_NAME"), **request.headers}

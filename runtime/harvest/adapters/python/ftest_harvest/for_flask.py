@@ -3,7 +3,7 @@
 import io
 import urllib.parse
 
-from . import protocol
+from . import application_origin, protocol
 
 # The server keeps its own databases, and must answer an exception with 500.
 SERVER_SETTINGS = r"^(SQLALCHEMY_.*|TESTING|DEBUG|PROPAGATE_EXCEPTIONS|TRAP_.*)$|DATABASE|BROKER|REDIS|^CACHE_"
@@ -42,9 +42,11 @@ def _route_of(app, environ):
 
 
 def record(module):
+    application_origin.note_creations(module.Flask)
     original = module.Flask.wsgi_app
 
     def wsgi_app(self, environ, start_response):
+        application_origin.report(self, "wsgi")
         body = b""
         if environ.get("CONTENT_LENGTH"):
             body = environ["wsgi.input"].read(int(environ["CONTENT_LENGTH"]))

@@ -1,6 +1,6 @@
 """The adapter for Starlette and FastAPI. A dependency override is the test's own code, so it counts as a mock."""
 
-from . import protocol
+from . import application_origin, protocol
 
 
 def _path_of(scope):
@@ -9,12 +9,14 @@ def _path_of(scope):
 
 
 def record(module):
+    application_origin.note_creations(module.Starlette)
     original = module.Starlette.__call__
 
     async def call(self, scope, receive, send):
         # A mounted application gets the scope of its parent.
         if scope["type"] != "http" or "app" in scope:
             return await original(self, scope, receive, send)
+        application_origin.report(self, "asgi")
         headers = [(name.decode("latin-1"), value.decode("latin-1")) for name, value in scope["headers"]]
         overrides = [
             getattr(each, "__name__", type(each).__name__) for each in getattr(self, "dependency_overrides", ())
@@ -43,3 +45,8 @@ def record(module):
             protocol.end(request_id, statuses[-1], pattern, b"".join(pieces), context)
 
     module.Starlette.__call__ = call
+
+
+def note_fastapi(module):
+    """FastAPI does not call the constructor of Starlette."""
+    application_origin.note_creations(module.FastAPI)

@@ -90,6 +90,14 @@ def note_sqlite(place):
         _write({"event": "sqlite", "place": place})
 
 
+def note_application(application):
+    _write({"event": "application", "application": application})
+
+
+def note_schema(sql):
+    _write({"event": "schema", "sql": sql})
+
+
 def context_named(key):
     """Returns the context that the header X-Ftest-Context names, or None."""
     if not re.fullmatch(r"[0-9a-f]+", key or ""):

@@ -35,9 +35,13 @@ def _is_notable(file):
     return file.startswith("/") and not file.startswith((OWN_FOLDER, sysconfig.get_path("stdlib")))
 
 
+def is_of_project(file):
+    return _is_notable(file) and not LIBRARY.search(file)
+
+
 def calling_line():
     """Returns the innermost line of the project that is running, or None."""
-    own = (frame for frame in _frames() if _is_notable(frame[0]) and not LIBRARY.search(frame[0]))
+    own = (frame for frame in _frames() if is_of_project(frame[0]))
     return next((f"{file}:{line}" for file, line, *_ in own), None)
 
 
