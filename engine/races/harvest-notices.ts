@@ -26,7 +26,7 @@ export function harvestNoticesOf({ cases, variables, usesSqlite, server }: Harve
       : []),
     ...(usesSqlite
       ? [
-          "the suite uses SQLite, so ftest converts its rows for the target's database, which replaces SQLite in the server",
+          "the suite uses SQLite, so ftest converts its rows for the target's database",
         ]
       : []),
     ...lists.flatMap(([text, names]) =>

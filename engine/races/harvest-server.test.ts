@@ -56,8 +56,8 @@ describe.skipIf(!canSimulate)("a harvest's server", () => {
     onTestFinished(() => void vi.unstubAllEnvs());
     const results = await search(particular, withOwnSchema, untilFindings(1));
     expect(results.findings).toMatchObject([{ places: ['counters.total'] }]);
-    expect(adjustmentsOf(results)).toEqual(['environment', 'clientPorts', 'schema or migrate']);
-    expect(results.warnings.join()).toMatch(/SHOP_WORKERS.*port 8084 of localhost/);
+    expect(adjustmentsOf(results)).toEqual(['environment', 'environment', 'clientPorts', 'schema or migrate']);
+    expect(results.warnings.join()).toMatch(/SHOP_WORKERS.*SHOP_REGION.*port 8084 of localhost/);
   });
 
   test('reports its own error if not even the supervisor helps', async () => {
@@ -126,8 +126,9 @@ describe.skipIf(!canSimulate)("a harvest's server", () => {
     const results = await search(target, command, untilFindings(1));
     expect(results.findings).toMatchObject([{ places: ['stock.count'] }]);
     expect(subjectsOf(results, 'server-adjusted')).toEqual([
+      expect.stringContaining('replaced SQLite'),
       expect.stringMatching(/^schema/),
-      'command (ftest served shop:create_app())',
+      expect.stringContaining('served shop:create_app(),'),
     ]);
   });
 
@@ -135,7 +136,7 @@ describe.skipIf(!canSimulate)("a harvest's server", () => {
     const command = `COUNTERS=on PYTHONPATH=$PYTHONPATH:${fixture('fastapi')} ${python} -B -c 'import project; project.test_add()'`;
     const results = await search(targetOf(missingServer, postgres), command, onlyRecording);
     expect(results.counts).toMatchObject({ routesReplayed: 1 });
-    expect(subjectsOf(results, 'server-adjusted')).toEqual(['command (ftest served project:app)']);
+    expect(subjectsOf(results, 'server-adjusted')).toEqual([expect.stringContaining('served project:app,')]);
   });
 
   test.skipIf(!python)("of Django and its migration get the target's database in place of SQLite", async () => {
@@ -145,6 +146,6 @@ describe.skipIf(!canSimulate)("a harvest's server", () => {
     });
     const results = await search(target, `${manage.join(' ')} test teams`, onlyRecording);
     expect(results.counts).toMatchObject({ routesHarvested: 1, routesReplayed: 1 });
-    expect(adjustmentsOf(results)).toEqual(['command']);
+    expect(adjustmentsOf(results)).toEqual(['environment', 'command']);
   });
 });

@@ -18,7 +18,7 @@ import {
   readHarvestOutputs,
   saveHarvest,
 } from '../../runtime/harvest/stored-harvest.ts';
-import { harvestWithFallbacks } from '../../runtime/real/harvest/harvest-attempts.ts';
+import { harvestOnce, harvestWithFallbacks } from '../../runtime/real/harvest/harvest-attempts.ts';
 import type { HarvestedSuite, HarvestSetting } from '../../runtime/real/harvest/harvest-suite.ts';
 import { repositoryHash } from '../../runtime/real/harvest/repository-hash.ts';
 import { migrationKeysOf } from '../../runtime/real/harvest/temporary-databases.ts';
@@ -126,8 +126,8 @@ async function harvestOnly({ tests, skipsOthers }: TestSelection, setting: Harve
   if (skipsOthers) {
     setting.announce(notice);
     const variables = { ...setting.variables, FTEST_HARVEST_TESTS: JSON.stringify(tests) };
-    const alone = await harvestWithFallbacks({ ...setting, tests, variables });
-    if (alone.exitCode === 0 && missingIn(alone.harvest, tests).length === 0) return alone.harvest;
+    const alone = await harvestOnce({ ...setting, tests, variables });
+    if (alone?.exitCode === 0 && missingIn(alone.harvest, tests).length === 0) return alone.harvest;
   }
   setting.announce(`${notice}, without skipping the other tests`);
   const suite = await harvestWithFallbacks({ ...setting, tests });

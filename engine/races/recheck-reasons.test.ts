@@ -35,6 +35,7 @@ describe('a finding', () => {
 describe('a recheck is unknown', () => {
   test.for([
     ['the search has problems', { problems: ['one', 'two'] }, 'one\ntwo'],
+    ['the server was adjusted', withGap('server-adjusted', 'schema or migrate'), 'schema or migrate'],
     ['a test failed', withGap('test-failed', 'the scenario shop'), 'the scenario shop'],
     [
       'only other requests were paired',

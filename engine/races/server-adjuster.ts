@@ -4,13 +4,9 @@ import type { RacedTest } from '../../explore/races/trials.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { failureClasses, HarvestNotStarted } from '../../harness/diagnostics/failures.ts';
 import { SupervisorNeeded } from '../../harness/diagnostics/supervisor-needed.ts';
-import {
-  type Adjustment,
-  nextAdjustment,
-  type Remedies,
-  type ServerFailure,
-} from '../../harness/harvest/adjustments.ts';
-import { errorIn } from '../../harness/harvest/failed-replay.ts';
+import { AdjustmentSearch } from '../../harness/harvest/adjustment-search.ts';
+import type { Remedies, ServerFailure } from '../../harness/harvest/adjustments.ts';
+import { errorIn, quoteServer } from '../../harness/harvest/failed-replay.ts';
 import { hasOwnSchema, type ServerAdjustments } from '../../harness/harvest/suite-server.ts';
 import type { RaceSearchResults } from '../../harness/races/results.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
@@ -19,7 +15,7 @@ import type { ContainerSystem } from '../../harness/systems/container-system.ts'
 import { isSupervisorPlatform } from '../../harness/systems/native-platform.ts';
 import { displayText } from '../../history/display.ts';
 import { readHarvest, type StoredHarvest } from '../../runtime/harvest/stored-harvest.ts';
-import { withShellVariables } from '../../runtime/harvest/suite-variables.ts';
+import { furtherVariablesOf } from '../../runtime/harvest/suite-variables.ts';
 import type { Session } from '../progress.ts';
 import { restartAfter } from '../simulator/restarts.ts';
 import type { PreparedRaces } from './raced-tests.ts';
@@ -33,21 +29,29 @@ export interface Attempt {
 const isExplained = (error: unknown): error is Error =>
   error instanceof BadInput || (error instanceof Error && Object.hasOwn(failureClasses, error.name));
 
-/** Returns undefined if the server has worked, or if the search has failed for another reason. */
-function failureOf({ results, error }: Attempt): ServerFailure | undefined {
-  const { counts, problems, failedReplays = [] } = results;
-  if (counts.routesReplayed || counts.pairs > 0) return undefined;
-  if (error === undefined)
-    return { text: [...problems, ...failedReplays.flatMap(({ error, reply }) => [error, reply])].join('\n') };
-  if (!isExplained(error)) return undefined;
-  return { text: error.message, start: error instanceof HarvestNotStarted ? error.start : undefined };
+interface FailedAttempt extends ServerFailure {
+  readonly attempt: Attempt;
 }
 
-function describeFailure({ error }: Attempt): string {
-  if (!(error instanceof Error)) return 'no harvested request has behaved as in its test';
-  const [heading = '', ...log] = maskSecrets(error.message).split('\n');
+function symptomOf({ message }: Error): string {
+  const [heading = '', ...log] = maskSecrets(message).split('\n');
   const quoted = errorIn(log) ?? log.at(-1);
   return quoted === undefined ? heading : `${heading} … ${quoted}`;
+}
+
+/** Returns undefined if the server has worked, or if the search has failed for another reason. */
+function failureOf(attempt: Attempt): FailedAttempt | undefined {
+  const { error, results } = attempt;
+  const { counts, problems, failedReplays = [] } = results;
+  if (counts.routesReplayed || counts.pairs > 0) return undefined;
+  if (error === undefined) {
+    const replays = failedReplays.map((each) => `${each.request} ${each.deviation}. ${quoteServer(each)}`);
+    const text = [...replays, ...problems].join('\n');
+    return { attempt, text, symptom: text.split('\n')[0]!, hasStarted: true };
+  }
+  if (!isExplained(error)) return undefined;
+  const start = error instanceof HarvestNotStarted ? error.start : undefined;
+  return { attempt, text: error.message, symptom: symptomOf(error), hasStarted: false, start };
 }
 
 function withAdjustments(test: RacedTest, adjustments: ServerAdjustments): RacedTest {
@@ -60,22 +64,24 @@ function withAdjustments(test: RacedTest, adjustments: ServerAdjustments): Raced
   return { ...test, spec: adjusted(test.spec), withTwoCopies: test.withTwoCopies && adjusted(test.withTwoCopies) };
 }
 
-function remediesOf({ server, variables }: StoredHarvest, { defaultEnvironment = {} }: ContainerSystem): Remedies {
-  const { taken, withheld } = withShellVariables(variables);
+function remediesOf(harvest: StoredHarvest, { defaultEnvironment = {} }: ContainerSystem): Remedies {
+  const { server, variables, usesSqlite = false } = harvest;
+  const { ofShell, withheld } = furtherVariablesOf(variables);
   return {
+    shellVariables: Object.keys(ofShell),
     withheldVariables: Object.keys(withheld),
-    defaultVariables: Object.keys(defaultEnvironment).filter((name) => !(name in taken)),
+    defaultVariables: Object.keys(defaultEnvironment).filter((name) => !(name in variables.taken)),
     hasSchema: hasOwnSchema(server),
+    usesSqlite,
     application: server.application?.name,
   };
 }
 
 /** Keeps its state while a command starts again under the supervisor. */
 export class ServerAdjuster {
-  #adjustments: ServerAdjustments | undefined;
-  /** The failure before the first experiment. Those of the experiments say less about the target. */
-  #reported: Attempt | undefined;
+  #search: AdjustmentSearch<FailedAttempt> | undefined;
 
+  /** Throws a SupervisorNeeded if nothing helps a server in the simulator of Node.js. */
   async search(
     { tests, test: { system } }: PreparedRaces,
     { emit, signal }: Session,
@@ -84,23 +90,22 @@ export class ServerAdjuster {
     const source = tests.map(({ spec }) => spec.trial!.source).find((each) => each.kind === 'harvest');
     if (source === undefined) return attempt(tests);
     const harvest = readHarvest(source.folder);
-    const remedies = remediesOf(harvest, system as ContainerSystem);
-    this.#adjustments ??= harvest.server.adjustments;
+    this.#search ??= new AdjustmentSearch(harvest.server.adjustments, remediesOf(harvest, system as ContainerSystem));
+    const search = this.#search;
     for (;;) {
-      const adjustments: ServerAdjustments = this.#adjustments;
-      const outcome = await attempt(tests.map((test) => withAdjustments(test, adjustments)));
+      const outcome = await attempt(tests.map((test) => withAdjustments(test, search.current)));
       const failure = signal.aborted || restartAfter(outcome.error) ? undefined : failureOf(outcome);
       if (failure === undefined) return outcome;
-      const next: Adjustment | undefined = nextAdjustment(adjustments, failure, remedies);
-      if (next === undefined && failure.start?.isNative === false && isSupervisorPlatform()) {
-        [this.#adjustments, this.#reported] = [undefined, undefined];
-        throw new SupervisorNeeded(failure.text, 'the server has not started in the simulator of Node.js');
-      }
-      if (next === undefined) return this.#reported ?? outcome;
-      if (next.isExperiment) this.#reported ??= outcome;
-      this.#adjustments = next.adjustments;
-      for (const message of [describeFailure(outcome), `starting again ${next.description}`])
+      const next = search.next(failure);
+      if (next === undefined) return this.#giveUp(search.reported!);
+      for (const message of [failure.symptom, `starting again ${next.description}`])
         emit({ type: 'notice', message: displayText(message) });
     }
+  }
+
+  #giveUp({ attempt, start, text }: FailedAttempt): Attempt {
+    this.#search = undefined;
+    if (start?.isNative !== false || !isSupervisorPlatform()) return attempt;
+    throw new SupervisorNeeded(text, 'the server has not started in the simulator of Node.js');
   }
 }

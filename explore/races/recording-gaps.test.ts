@@ -53,6 +53,12 @@ describe('harvests', () => {
     harvested: { test: name, status: 200, writes: ['accounts'], ...fields },
   });
 
+  test('an adjusted server is named by its field', async () => {
+    const adjustments = { usesDefaults: true, listener: { address: '::', port: 81 } };
+    const results = await search({ source: { ...source, adjustments }, requests: [from('a', safeDeposit)] });
+    expectGap('server-adjusted', results, 'clientPorts (it listens on port 81)');
+  });
+
   test('a route without a case is named with its reason', async () => {
     const results = await search({
       source: { ...source, omitted: { 'POST /uploads': 'size' } },

@@ -1,7 +1,4 @@
-/**
- * Chooses how to make a harvest's server more like its suite, after the server has not started or has replayed no request. An
- * adjustment for which the failure is evidence comes first. The others are experiments.
- */
+/** The ways to make a harvest's server more like its suite, after the server has not started or has replayed no request. */
 
 import { displayList } from '../../history/display.ts';
 import type { BoundAddress, FailedStart, ServerAdjustments } from './suite-server.ts';
@@ -9,16 +6,22 @@ import type { BoundAddress, FailedStart, ServerAdjustments } from './suite-serve
 export interface ServerFailure {
   /** The server's errors and replies. */
   readonly text: string;
+  /** A short description, which is the same for failures with the same cause. */
+  readonly symptom: string;
+  /** Whether all nodes have started. */
+  readonly hasStarted: boolean;
   readonly start?: FailedStart | undefined;
 }
 
-/** The things that a harvest and its target can offer to the server. */
+/** The things that a harvest and its target can offer to the server. Variables are given by their names. */
 export interface Remedies {
-  /** The names of the variables that the suite had, and that the server does not get at first. */
+  readonly shellVariables: readonly string[];
+  /** Those of the suite or the shell that may apply only to tests. */
   readonly withheldVariables: readonly string[];
-  /** The names in the target's `defaultEnvironment` for which the suite had no value. */
+  /** Those in the target's `defaultEnvironment` for which the suite had no value. */
   readonly defaultVariables: readonly string[];
   readonly hasSchema: boolean;
+  readonly usesSqlite: boolean;
   /** The name of the suite's application. */
   readonly application: string | undefined;
 }
@@ -28,17 +31,22 @@ export interface Adjustment {
   readonly adjustments: ServerAdjustments;
   /** A phrase that follows "starting again". */
   readonly description: string;
-  readonly isExperiment: boolean;
 }
 
 /** Returns undefined if it does not apply, or has been made already. */
-type Step = (current: ServerAdjustments, failure: ServerFailure, remedies: Remedies) => Adjustment | undefined;
+export type Step = (current: ServerAdjustments, failure: ServerFailure, remedies: Remedies) => Adjustment | undefined;
 
 /** Pydantic reports a variable in lower case. A single word in lower case is more likely to be prose. */
 function variablesNamedIn(text: string, names: readonly string[]): readonly string[] {
   const words = new Set(text.match(/\w+/g));
   return names.filter((name) => words.has(name) || (name.includes('_') && words.has(name.toLowerCase())));
 }
+
+/** Applies a step only if the failure names one of the variables that it would add. */
+const ifNamed =
+  (step: Step, field: 'shellVariables' | 'defaultVariables'): Step =>
+  (current, failure, remedies) =>
+    variablesNamedIn(failure.text, remedies[field]).length > 0 ? step(current, failure, remedies) : undefined;
 
 const describeAddress = ({ address, port }: BoundAddress): string =>
   ['0.0.0.0', '::'].includes(address) ? `port ${port}` : `port ${port} of localhost`;
@@ -48,33 +56,39 @@ const withListener: Step = (current, { start }) => {
   return {
     adjustments: { ...current, listener: start.listener },
     description: `with requests to ${describeAddress(start.listener)}, because the server listens only there`,
-    isExperiment: false,
   };
 };
 
-const withNamedVariables: Step = (current, { text }, { withheldVariables }) => {
+const withWithheldVariables: Step = (current, { text }, { withheldVariables }) => {
   const { variables = [] } = current;
   const named = variablesNamedIn(text, withheldVariables).filter((name) => !variables.includes(name));
   if (named.length === 0) return undefined;
   return {
     adjustments: { ...current, variables: [...variables, ...named] },
     description: `with the suite's ${displayList(named)}, which the error names`,
-    isExperiment: false,
   };
 };
 
-const withDefaults: Step = (current, { text }, { defaultVariables }) => {
-  if (current.usesDefaults || defaultVariables.length === 0) return undefined;
+/** A program usually stops at its first missing variable, and each start takes time, so it gets all at once. */
+const withShell: Step = (current, { text }, { shellVariables }) => {
+  if (current.fromShell !== undefined || shellVariables.length === 0) return undefined;
   return {
-    adjustments: { ...current, usesDefaults: true },
-    description: "with the target's defaultEnvironment",
-    isExperiment: variablesNamedIn(text, defaultVariables).length === 0,
+    adjustments: { ...current, fromShell: variablesNamedIn(text, shellVariables) },
+    description: 'with the variables of your shell, which the suite had too',
   };
 };
 
-const withNamedDefaults: Step = (...args) => {
-  const adjustment = withDefaults(...args);
-  return adjustment?.isExperiment ? undefined : adjustment;
+const withDefaults: Step = (current, _failure, { defaultVariables }) => {
+  if (current.usesDefaults || defaultVariables.length === 0) return undefined;
+  return { adjustments: { ...current, usesDefaults: true }, description: "with the target's defaultEnvironment" };
+};
+
+const withoutSqlite: Step = (current, { hasStarted }, { usesSqlite }) => {
+  if (current.replacesSqlite || !usesSqlite || !hasStarted) return undefined;
+  return {
+    adjustments: { ...current, replacesSqlite: true },
+    description: "with the target's database in place of SQLite, in case the server's settings select that too",
+  };
 };
 
 const withSchema: Step = (current, { start }, { hasSchema }) => {
@@ -82,7 +96,6 @@ const withSchema: Step = (current, { start }, { hasSchema }) => {
   return {
     adjustments: { ...current, usesSuiteSchema: true },
     description: "with the suite's schema, which has tables that the target's database lacks",
-    isExperiment: true,
   };
 };
 
@@ -92,7 +105,6 @@ const withoutWorker: Step = (current, { start }) => {
   return {
     adjustments: { ...current, idleRoles: [...idleRoles, start.workerRole] },
     description: `without the role ${start.workerRole}`,
-    isExperiment: false,
   };
 };
 
@@ -103,33 +115,33 @@ const withApplication: Step = (current, _failure, { application }) => {
   return {
     adjustments: { ...others, application },
     description: `with the suite's application ${application} in place of the target's command`,
-    isExperiment: true,
   };
 };
 
-/** The defaults come late, because an example such as the path of a log may itself keep the server from starting. */
-const steps = [
+/** The steps for which a failure is evidence. They come first. */
+export const corrections: readonly Step[] = [
   withListener,
-  withNamedVariables,
-  withNamedDefaults,
-  withSchema,
-  withoutWorker,
-  withApplication,
-  withDefaults,
+  withWithheldVariables,
+  ifNamed(withShell, 'shellVariables'),
+  ifNamed(withDefaults, 'defaultVariables'),
 ];
 
-/** Returns undefined if nothing is left to try. */
-export const nextAdjustment: Step = (...args) => steps.map((step) => step(...args)).find((each) => each !== undefined);
+/** The defaults come last, because an example such as the path of a log may itself keep the server from starting. */
+export const experiments: readonly Step[] = [withoutSqlite, withSchema, withoutWorker, withApplication, withShell, withDefaults];
 
 /** Returns a phrase for each field of the target that has not worked. */
 export function describeAdjustments(adjustments: ServerAdjustments = {}): readonly string[] {
-  const { prefersSuite, variables, listener, usesSuiteSchema, application, idleRoles } = adjustments;
+  const { usesSuiteAddresses, variables, fromShell, replacesSqlite } = adjustments;
+  const { listener, usesSuiteSchema, application, idleRoles } = adjustments;
+  const needed = fromShell?.length ? `, including ${displayList(fromShell)}` : '';
   return [
-    prefersSuite && "environment (the suite fails with the plan's variables, so its own were preferred)",
+    usesSuiteAddresses && "environment (the suite ran only without it, so the server got the suite's database addresses)",
     variables && `environment (it got the suite's ${displayList(variables)})`,
+    fromShell && `environment (it got the variables of your shell${needed})`,
+    replacesSqlite && 'environment (ftest replaced SQLite, with which these races may be impossible)',
     listener && `clientPorts (it listens on ${describeAddress(listener)})`,
     usesSuiteSchema && "schema or migrate (it got the suite's tables, which may lack constraints of production)",
-    application && `command (ftest served ${application})`,
+    application && `command (ftest served ${application}, which may have the settings of the tests)`,
     idleRoles && `roles (${displayList(idleRoles)} did not start, so no job was tested there)`,
   ].filter((phrase) => typeof phrase === 'string');
 }

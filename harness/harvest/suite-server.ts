@@ -55,8 +55,12 @@ export interface FailedStart {
 export interface ServerAdjustments {
   /** The names of the suite's withheld variables that the server's errors have asked for. */
   readonly variables?: readonly string[];
-  /** Lets the suite's variables, including the addresses of its databases, override the plan's. */
-  readonly prefersSuite?: boolean;
+  /** Adds the variables of the user's shell. It lists those that the server's error has named. */
+  readonly fromShell?: readonly string[];
+  /** Lets the suite's variables for its databases override the plan's. */
+  readonly usesSuiteAddresses?: boolean;
+  /** Connects a Python server to the target's database if its settings select SQLite. */
+  readonly replacesSqlite?: boolean;
   /** Adds the target's `defaultEnvironment`. */
   readonly usesDefaults?: boolean;
   /** The roles without clients that do not start, and are left out. */

@@ -2,19 +2,23 @@
 
 import { join } from 'node:path';
 import { getOrInsert } from '../../checkers/group-by.ts';
+import type { SuiteVariables } from '../../harness/harvest/harvest.ts';
+import type { ServerAdjustments } from '../../harness/harvest/suite-server.ts';
 import type { HarvestSource } from '../../harness/races/request-source.ts';
-import { registerEnvironment } from '../../harness/secrets/secrets.ts';
+import { registerEnvironment, registerSecret } from '../../harness/secrets/secrets.ts';
 import type { ContainerPlan } from '../../harness/systems/container-system.ts';
 import { isSqlProtocol, protocolOfUrl } from '../../harness/systems/databases.ts';
 import { idlePlan } from '../../harness/systems/idle-plan.ts';
 import { type Files, folderOnNodes, joined, sourceFolder, tlsOnlyIfRequired, withAdapters } from './adapter-files.ts';
 import { keyOfContext, readHarvest, schemaFileOf } from './stored-harvest.ts';
-import { serverAddressesIn, withShellVariables } from './suite-variables.ts';
+import { serverAddressesIn, furtherVariablesOf } from './suite-variables.ts';
+
+type Variables = Readonly<Record<string, string>>;
 
 export interface ReplayNode {
   readonly role: string | undefined;
-  readonly urls: Readonly<Record<string, string>>;
-  readonly defaultEnvironment: Readonly<Record<string, string>> | undefined;
+  readonly urls: Variables;
+  readonly defaultEnvironment: Variables | undefined;
   /** Undefined for a worker. */
   readonly clientPort: number | undefined;
 }
@@ -42,6 +46,36 @@ const withSuiteApplication = (plan: ContainerPlan, program: string, port: number
   command: [program, '-m', 'ftest_harvest.serve', `${folderOnNodes}/${applicationFile}`, `${port}`],
 });
 
+/** A shorter value is more likely a setting than a token. */
+const shellSecretLengthMin = 20;
+
+/** A shell has secrets of other programs, whose names say nothing. Masking a path would hide the files in a log. */
+function registerShellSecrets(variables: Variables): void {
+  for (const value of Object.values(variables))
+    if (value.length >= shellSecretLengthMin && !value.startsWith('/')) registerSecret(value);
+}
+
+function environmentOf(
+  plan: ContainerPlan,
+  ofSuite: SuiteVariables,
+  adjustments: ServerAdjustments,
+  defaults: Variables | undefined,
+): Variables {
+  const { ofShell, withheld } = furtherVariablesOf(ofSuite);
+  if (adjustments.fromShell) registerShellSecrets(ofShell);
+  const environment = {
+    ...clientDefaults,
+    ...(adjustments.usesDefaults && defaults),
+    ...(adjustments.fromShell && ofShell),
+    ...ofSuite.taken,
+    ...Object.fromEntries(Object.entries(withheld).filter(([name]) => adjustments.variables?.includes(name))),
+    ...plan.environment,
+    ...(adjustments.usesSuiteAddresses && serverAddressesIn(withheld)),
+  };
+  registerEnvironment(environment);
+  return environment;
+}
+
 /** Lets a node of the application restore the contexts and variables of a harvest. */
 export function replayPlanOf(
   plan: ContainerPlan,
@@ -49,17 +83,8 @@ export function replayPlanOf(
   { role = '', urls, defaultEnvironment, clientPort }: ReplayNode,
 ): ContainerPlan {
   if (adjustments.idleRoles?.includes(role)) return idlePlan;
-  const { cases, variables, server, usesSqlite } = readHarvest(folder);
-  const { taken, withheld } = withShellVariables(variables);
-  const environment: Record<string, string> = {
-    ...clientDefaults,
-    ...(adjustments.usesDefaults && defaultEnvironment),
-    ...taken,
-    ...Object.fromEntries(Object.entries(withheld).filter(([name]) => adjustments.variables?.includes(name))),
-    ...plan.environment,
-    ...(adjustments.prefersSuite && { ...taken, ...serverAddressesIn(withheld) }),
-  };
-  registerEnvironment(environment);
+  const { cases, variables, server } = readHarvest(folder);
+  const environment = environmentOf(plan, variables, adjustments, defaultEnvironment);
   const hasGuards = cases.some(({ requests }) => requests.some(({ context }) => context.guards !== undefined));
   // The simulator of Node.js loads modules only from the real disk.
   const nestOption = `--require ${JSON.stringify(join(sourceFolder(), 'nest.cjs'))}`;
@@ -72,7 +97,7 @@ export function replayPlanOf(
     { ...started, environment },
     {
       FTEST_HARVEST_CONTEXTS: `${folderOnNodes}/contexts`,
-      ...(usesSqlite && sqlUrl !== undefined && { FTEST_HARVEST_DATABASE: sqlUrl }),
+      ...(adjustments.replacesSqlite && sqlUrl !== undefined && { FTEST_HARVEST_DATABASE: sqlUrl }),
       ...(hasGuards && { NODE_OPTIONS: joined(' ', environment.NODE_OPTIONS, nestOption) }),
     },
     getOrInsert(filesByHarvest, folder, () => filesOf(folder)),

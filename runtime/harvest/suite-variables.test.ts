@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { chooseVariables, VariableCounts, withShellVariables } from './suite-variables.ts';
+import { chooseVariables, VariableCounts, furtherVariablesOf } from './suite-variables.ts';
 
 test("keeps the values of most requests, but not those of the user's shell", () => {
   const counts = new VariableCounts();
@@ -8,12 +8,12 @@ test("keeps the values of most requests, but not those of the user's shell", () 
 });
 
 test("takes only the application's variables that the target does not set", () => {
-  const taken = { JWT_SECRET: 'test', API_PREFIX: '/api' };
+  const taken = { JWT_SECRET: 'test', API_PREFIX: '/api', DB_SECRET: 'key' };
   const withheld = {
     ATOMIC_REQUESTS: '0',
     BROKER_URL: 'memory://',
     CELERY_EAGER: '1',
-    DB_NAME: 'a',
+    DATABASE_URL: 'postgres://db.test/shop',
     DISABLE_LOCKS: '1',
     ENVIRONMENT: 'test',
     PORT: '1',
@@ -29,12 +29,12 @@ test("takes only the application's variables that the target does not set", () =
   });
 });
 
-test("adds the shell's variables, but neither a tool's nor the target's, and withholds the doubtful ones", () => {
+test("offers the shell's variables, except a tool's, the suite's, and the target's, and withholds the doubtful ones", () => {
   const ofShell = { SHOP_REGION: 'north', SHOP_LIMIT: '1', SHOP_NAME: 'a', DISABLE_LOCKS: '1', HTTPS_PROXY: 'proxy:1' };
   for (const [name, value] of Object.entries(ofShell)) vi.stubEnv(name, value);
   onTestFinished(() => void vi.unstubAllEnvs());
-  const { taken, withheld } = withShellVariables({ taken: { SHOP_LIMIT: '5' }, withheld: {}, ofTarget: ['SHOP_NAME'] });
+  const further = furtherVariablesOf({ taken: { SHOP_LIMIT: '5' }, withheld: {}, ofTarget: ['SHOP_NAME'] });
   const among = (variables) => Object.fromEntries(Object.entries(variables).filter(([name]) => name in ofShell));
-  expect(among(taken)).toEqual({ SHOP_REGION: 'north', SHOP_LIMIT: '5' });
-  expect(among(withheld)).toEqual({ DISABLE_LOCKS: '1' });
+  expect(among(further.ofShell)).toEqual({ SHOP_REGION: 'north' });
+  expect(among(further.withheld)).toEqual({ DISABLE_LOCKS: '1' });
 });

@@ -23,10 +23,10 @@ const ofVite = /^(?:TEST|MODE|DEV|PROD|SSR|BASE_URL)$/;
 
 const selectsSqlite = (value: string): boolean => /sqlite|:memory:/i.test(value);
 
-const locatesDatabase = (name: string, value: string): boolean =>
-  /^PG[A-Z]+$|(?:^|_)(?:DB|DATABASE|PG|POSTGRES|\w*SQL\w*|MARIADB|REDIS|VALKEY)(?:_|$)/i.test(name) ||
-  /\b(?:postgres|mysql|mariadb|redis|valkey)[\w+]*:\/\/|\bdbname=/i.test(value) ||
-  selectsSqlite(value);
+const isDatabaseUrl = (value: string): boolean => /\b(?:postgres|mysql|mariadb|redis|valkey)[\w+]*:\/\/|\bdbname=/i.test(value);
+
+/** The target may lack a database that the suite has mocked. The parts of an address are harmless, because any login works. */
+const locatesDatabase = (_name: string, value: string): boolean => isDatabaseUrl(value) || selectsSqlite(value);
 
 const locatesSuite = (name: string, value: string): boolean =>
   /(?:^|_)PORT$/.test(name) ||
@@ -93,27 +93,26 @@ export function chooseVariables(ofSuite: Variables, ofTarget: Variables): SuiteV
   };
 }
 
-/** Returns the suite's variables, including those of the user's shell. The latter are read again, so that no harvest stores them. */
-export function withShellVariables({
-  taken,
-  withheld,
-  ofTarget,
-}: SuiteVariables): Pick<SuiteVariables, 'taken' | 'withheld'> {
+/** The variables that a suite had, and that its server does not get at first. */
+export interface FurtherVariables {
+  readonly ofShell: Variables;
+  /** Those of the suite or the shell that may apply only to tests. */
+  readonly withheld: Variables;
+}
+
+/** Reads the shell's variables again, so that no harvest stores them. */
+export function furtherVariablesOf({ taken, withheld, ofTarget }: SuiteVariables): FurtherVariables {
   const ofShell = Object.entries(process.env as Variables).filter(
     ([name]) => isOfApplication(name) && !ofTarget.includes(name) && !(name in taken || name in withheld),
   );
   const isWithheld = ([name, value]: readonly [string, string]): boolean =>
     mayApplyOnlyToSuite(name, value) || configuresQueue(name);
   return {
-    taken: { ...Object.fromEntries(ofShell.filter((each) => !isWithheld(each))), ...taken },
+    ofShell: Object.fromEntries(ofShell.filter((each) => !isWithheld(each))),
     withheld: { ...Object.fromEntries(ofShell.filter(isWithheld)), ...withheld },
   };
 }
 
-/** Returns the variables with which a suite has reached its database servers. */
+/** Returns the URLs at which a suite has reached its database servers. */
 export const serverAddressesIn = (variables: Variables): Variables =>
-  Object.fromEntries(
-    Object.entries(variables).filter(
-      ([name, value]) => locatesDatabase(name, value) && !selectsSqlite(value) && !configuresConcurrency(name),
-    ),
-  );
+  Object.fromEntries(Object.entries(variables).filter(([, value]) => isDatabaseUrl(value)));

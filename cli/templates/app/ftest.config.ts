@@ -5,7 +5,7 @@ import { defineConfig, defineScenario, defineTarget, type Scenario } from 'ftest
 const command = ['node', 'server.js'];
 const port = 3000;
 
-/** Edit: the application's environment. Only with --harvest does it inherit from your shell. */
+/** Edit: the application's environment. It inherits nothing from your shell. */
 function environmentOf(urls: Record<string, string>, ownPort = port) {
   const db = new URL(urls.db!);
   const redis = new URL(urls.redis!);

@@ -13,6 +13,8 @@ import { PreparationFailed } from './temporary-databases.ts';
 
 type Outcome = HarvestedSuite | PreparationFailed;
 
+const asConfigured: HarvestAttempt = { skipsMigration: false, usesDefaults: false, omitsPlanVariables: false };
+
 const attemptHarvest = (setting: HarvestSetting, attempt: HarvestAttempt): Promise<Outcome> =>
   harvestSuite({ ...setting, ...attempt }).catch((error) =>
     error instanceof PreparationFailed ? error : Promise.reject(error),
@@ -54,7 +56,7 @@ const retries: readonly Retry[] = [
 
 /** If all fail, resolves with the last failure that had the plan's variables, and with the suite's rather than a migration's. */
 async function harvestWithAnyVariables(setting: HarvestSetting, skipsMigration: boolean): Promise<Outcome> {
-  const first = { skipsMigration, usesDefaults: false, omitsPlanVariables: false };
+  const first = { ...asConfigured, skipsMigration };
   let reported = await attemptHarvest(setting, first);
   let latest = reported;
   for (const { fields, notice, mayHelp } of retries) {
@@ -66,6 +68,12 @@ async function harvestWithAnyVariables(setting: HarvestSetting, skipsMigration: 
     if (fields.usesDefaults && !(latest instanceof PreparationFailed)) reported = latest;
   }
   return hasFailed(latest) ? reported : latest;
+}
+
+/** Makes only the first attempt. Resolves with undefined if the target's schema or migration fails. */
+export async function harvestOnce(setting: HarvestSetting): Promise<HarvestedSuite | undefined> {
+  const outcome = await attemptHarvest(setting, asConfigured);
+  return outcome instanceof PreparationFailed ? undefined : outcome;
 }
 
 /** Rejects with the error of the target's schema or migration, unless the suite has its own tables. */

@@ -153,7 +153,7 @@ async function runSuite(
         adjustments: {
           usesSuiteSchema: setting.skipsMigration,
           usesDefaults: setting.usesDefaults,
-          prefersSuite: setting.omitsPlanVariables,
+          usesSuiteAddresses: setting.omitsPlanVariables,
         },
       },
       schemas: collector.server.schemas,

@@ -3,6 +3,7 @@
 import { mkdtemp } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
+import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import { maskCredentials } from '../../../harness/secrets/secrets.ts';
 import { protocolOfUrl } from '../../../harness/systems/databases.ts';
@@ -37,6 +38,9 @@ const localProgramFolders = (folder: string): readonly string[] => [
   ...(dirname(folder) === folder ? [] : localProgramFolders(dirname(folder))),
 ];
 
+/** Unlike other failures, this one is too slow to try again. */
+export class MigrationTimedOut extends RuntimeFailed {}
+
 async function migrate(
   command: readonly string[],
   variables: NodeJS.ProcessEnv,
@@ -61,7 +65,7 @@ async function migrate(
         lastLine = stripVTControlCharacters(line).trim() || lastLine;
       },
     });
-    if (givenUp.aborted) throw output.failure(command, `did not end within ${minutesMax} minutes`);
+    if (givenUp.aborted) throw new MigrationTimedOut(output.failure(command, `did not end within ${minutesMax} minutes`).message);
     if (exitCode !== 0) throw output.failure(command, `exited with code ${exitCode}`);
   } finally {
     clearInterval(timer);

@@ -14,7 +14,7 @@ import { fingerprintOf } from '../../installed.ts';
 import type { Reaper } from '../../os/reaper.ts';
 import { entryPathOf } from '../../servers/initial-data.ts';
 import { LoopbackMachine } from '../loopback/machine.ts';
-import { isolatedMigrationOf, type MigrationSetting } from './isolated-migration.ts';
+import { isolatedMigrationOf, MigrationTimedOut, type MigrationSetting } from './isolated-migration.ts';
 import { logins } from './logins/logins.ts';
 
 export interface TemporaryDatabase {
@@ -114,7 +114,7 @@ async function startDatabase(
   const prepared = await initialize?.(endpoint, announce).catch((error) => {
     const isOfTarget =
       Boolean(plan.preparation?.activity) && (error instanceof RuntimeFailed || error instanceof BadInput);
-    throw isOfTarget ? new PreparationFailed(error) : error;
+    throw isOfTarget && !(error instanceof MigrationTimedOut) ? new PreparationFailed(error) : error;
   });
   const migrated = plan.preparation?.migrate && { prepared, volumes: plan.volumes!.map((volume) => readTree(volume)) };
   await sandbox.attach((line) => log.push(line) > start.logLinesMax && log.shift());

@@ -1,14 +1,14 @@
 """Reports how a server can get the application object that a suite uses. serve.py reads the report."""
 
+import contextlib
+import functools
 import inspect
 import os
 import sys
 import unittest
-import weakref
 
 from . import protocol, stack_tags
 
-_origins = weakref.WeakKeyDictionary()
 _reported = {}
 
 
@@ -63,10 +63,13 @@ def _factory_of(frame):
 def note_creations(application_class):
     original = application_class.__init__
 
+    @functools.wraps(original)
     def __init__(self, *args, **keywords):
-        frames = _creating_frames()
-        modules = [frame.f_globals["__name__"] for frame in frames if frame.f_code.co_name == "<module>"]
-        _origins[self] = modules, next(filter(None, map(_factory_of, frames)), None)
+        # Reading a factory's arguments may run the application's code, which must not fail a test.
+        with contextlib.suppress(Exception):
+            frames = _creating_frames()
+            modules = [frame.f_globals["__name__"] for frame in frames if frame.f_code.co_name == "<module>"]
+            self._ftest_origin = modules, next(filter(None, map(_factory_of, frames)), None)
         original(self, *args, **keywords)
 
     application_class.__init__ = __init__
@@ -92,7 +95,7 @@ def _report(interface, name, fields):
 
 def report(application, interface):
     """Called before each request. An application that a test has assembled itself cannot be served."""
-    modules, factory = _origins.get(application, ((), None))
+    modules, factory = getattr(application, "_ftest_origin", ((), None))
     origin = _variable_with(application, modules) or factory
     if origin:
         _report(interface, f"{origin['module']}:{origin['attribute']}{'()' if origin is factory else ''}", origin)

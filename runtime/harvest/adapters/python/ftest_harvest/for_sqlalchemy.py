@@ -9,13 +9,16 @@ DIALECT = DIALECTS.get(os.environ.get("FTEST_HARVEST_DIALECT"))
 
 
 def _definitions_of(metadata, create_all):
-    from sqlalchemy import create_mock_engine
+    from sqlalchemy import MetaData, create_mock_engine
 
-    statements = []
+    # A copy has none of the application's listeners, which may add seeds.
+    copy, statements = MetaData(schema=metadata.schema, naming_convention=metadata.naming_convention), []
+    for table in metadata.tables.values():
+        table.to_metadata(copy)
     engine = create_mock_engine(
         f"{DIALECT}://", lambda statement, *_, **__: statements.append(str(statement.compile(dialect=engine.dialect)))
     )
-    create_all(metadata, engine, checkfirst=False)
+    create_all(copy, engine, checkfirst=False)
     return "".join(f"{statement.strip()};\n" for statement in statements)
 
 
@@ -30,7 +33,7 @@ def record(module):
         try:
             definitions[key] = _definitions_of(self, original)
         except Exception:
-            # A type may exist only in SQLite, or a listener may need a real connection.
+            # A type may exist only in SQLite.
             definitions[key] = ""
         if definitions[key]:
             protocol.note_schema(max(definitions.values(), key=len))
