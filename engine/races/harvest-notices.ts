@@ -24,11 +24,7 @@ export function harvestNoticesOf({ cases, variables, usesSqlite, server }: Harve
     ...(server.adjustments.usesSuiteSchema
       ? ["the target's schema or migration has failed, so the server gets the suite's tables"]
       : []),
-    ...(usesSqlite
-      ? [
-          "the suite uses SQLite, so ftest converts its rows for the target's database",
-        ]
-      : []),
+    ...(usesSqlite ? ["the suite uses SQLite, so ftest converts its rows for the target's database"] : []),
     ...lists.flatMap(([text, names]) =>
       names.length === 0 ? [] : displayText(`${text}: ${displayList([...new Set(names)])}`),
     ),

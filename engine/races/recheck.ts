@@ -51,7 +51,9 @@ export function verdictOfRecheck({ race }: KeptFinding, search: RaceSearchResult
   // A fix that breaks the migration or the command would otherwise pass.
   const adjusted = search.gaps.find(({ code }) => code === 'server-adjusted');
   if (adjusted !== undefined)
-    return unknown(`the finding did not recur, but first correct these fields of the target: ${adjusted.subjects.join('; ')}`);
+    return unknown(
+      `the finding did not recur, but first correct these fields of the target: ${adjusted.subjects.join('; ')}`,
+    );
   const changed = search.gaps
     .flatMap(({ code, subjects }) => (code === 'recorded-status' || code === 'not-replayed' ? subjects : []))
     .find((subject) => race.requests.some((name) => isAbout(name, subject)));

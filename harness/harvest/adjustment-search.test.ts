@@ -10,7 +10,12 @@ const remedies = {
   application: 'shop:app',
 };
 
-const exit = (text, start = {}) => ({ text, symptom: text, hasStarted: false, start: { hasReachedDatabase: false, ...start } });
+const exit = (text, start = {}) => ({
+  text,
+  symptom: text,
+  hasStarted: false,
+  start: { hasReachedDatabase: false, ...start },
+});
 const reply = (text) => ({ text, symptom: text, hasStarted: true });
 
 /** @param failureWith Returns undefined if the server works. */
@@ -29,7 +34,10 @@ test.for([
   ['SHOP_REGION is required', { fromShell: ['SHOP_REGION'] }],
   ['API_KEY is not set', { usesDefaults: true }],
 ])('follows the evidence in %s at once', ([text, adjustments]) =>
-  expect(searchWith((current) => (Object.keys(current).length > 0 ? undefined : exit(text)))).toEqual({ adjustments, starts: 2 }),
+  expect(searchWith((current) => (Object.keys(current).length > 0 ? undefined : exit(text)))).toEqual({
+    adjustments,
+    starts: 2,
+  }),
 );
 
 test('gives a withheld variable only to a server whose error names it', () =>
@@ -40,7 +48,9 @@ test('gives a withheld variable only to a server whose error names it', () =>
 test('drops an experiment that changes nothing but a time', () => {
   let time = 0;
   const crash = () => exit(`crashed at ${time++}`, { workerRole: 'worker', hasReachedDatabase: true });
-  expect(searchWith(({ idleRoles }) => (idleRoles ? undefined : crash())).adjustments).toEqual({ idleRoles: ['worker'] });
+  expect(searchWith(({ idleRoles }) => (idleRoles ? undefined : crash())).adjustments).toEqual({
+    idleRoles: ['worker'],
+  });
 });
 
 test('drops an experiment that makes the server fail earlier', () => {
@@ -61,7 +71,7 @@ test("reports the target's own failure, unless an experiment has got further", (
 });
 
 test('ends even if every start fails in another way', () => {
-  let text = '';
+  let count = 0;
   const listener = { address: '::', port: 81 };
-  expect(searchWith(() => exit((text += 'x'), { listener })).starts).toBeLessThan(10);
+  expect(searchWith(() => exit('x'.repeat(++count), { listener })).starts).toBeLessThan(10);
 });

@@ -127,7 +127,14 @@ export const corrections: readonly Step[] = [
 ];
 
 /** The defaults come last, because an example such as the path of a log may itself keep the server from starting. */
-export const experiments: readonly Step[] = [withoutSqlite, withSchema, withoutWorker, withApplication, withShell, withDefaults];
+export const experiments: readonly Step[] = [
+  withoutSqlite,
+  withSchema,
+  withoutWorker,
+  withApplication,
+  withShell,
+  withDefaults,
+];
 
 /** Returns a phrase for each field of the target that has not worked. */
 export function describeAdjustments(adjustments: ServerAdjustments = {}): readonly string[] {
@@ -135,7 +142,8 @@ export function describeAdjustments(adjustments: ServerAdjustments = {}): readon
   const { listener, usesSuiteSchema, application, idleRoles } = adjustments;
   const needed = fromShell?.length ? `, including ${displayList(fromShell)}` : '';
   return [
-    usesSuiteAddresses && "environment (the suite ran only without it, so the server got the suite's database addresses)",
+    usesSuiteAddresses &&
+      "environment (the suite ran only without it, so the server got the suite's database addresses)",
     variables && `environment (it got the suite's ${displayList(variables)})`,
     fromShell && `environment (it got the variables of your shell${needed})`,
     replacesSqlite && 'environment (ftest replaced SQLite, with which these races may be impossible)',

@@ -11,7 +11,7 @@ import { isSqlProtocol, protocolOfUrl } from '../../harness/systems/databases.ts
 import { idlePlan } from '../../harness/systems/idle-plan.ts';
 import { type Files, folderOnNodes, joined, sourceFolder, tlsOnlyIfRequired, withAdapters } from './adapter-files.ts';
 import { keyOfContext, readHarvest, schemaFileOf } from './stored-harvest.ts';
-import { serverAddressesIn, furtherVariablesOf } from './suite-variables.ts';
+import { furtherVariablesOf, serverAddressesIn } from './suite-variables.ts';
 
 type Variables = Readonly<Record<string, string>>;
 

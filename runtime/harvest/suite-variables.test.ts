@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { chooseVariables, VariableCounts, furtherVariablesOf } from './suite-variables.ts';
+import { chooseVariables, furtherVariablesOf, VariableCounts } from './suite-variables.ts';
 
 test("keeps the values of most requests, but not those of the user's shell", () => {
   const counts = new VariableCounts();

@@ -23,7 +23,8 @@ const ofVite = /^(?:TEST|MODE|DEV|PROD|SSR|BASE_URL)$/;
 
 const selectsSqlite = (value: string): boolean => /sqlite|:memory:/i.test(value);
 
-const isDatabaseUrl = (value: string): boolean => /\b(?:postgres|mysql|mariadb|redis|valkey)[\w+]*:\/\/|\bdbname=/i.test(value);
+const isDatabaseUrl = (value: string): boolean =>
+  /\b(?:postgres|mysql|mariadb|redis|valkey)[\w+]*:\/\/|\bdbname=/i.test(value);
 
 /** The target may lack a database that the suite has mocked. The parts of an address are harmless, because any login works. */
 const locatesDatabase = (_name: string, value: string): boolean => isDatabaseUrl(value) || selectsSqlite(value);

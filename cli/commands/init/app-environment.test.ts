@@ -71,3 +71,16 @@ test("keeps examples and placeholders out of the plan if the project's tests kno
   expect(environment).toMatchObject({ DB_HOST: 'db', REDIS_URL: 'cache' });
   expect(await initialized(withExamples)).toMatchObject({ defaultEnvironment: undefined, environment });
 });
+
+test.for([
+  ['shop.settings.dev', {}],
+  ['shop.settings.production', { 'shop/settings/production.py': '' }],
+])("selects %s if manage.py names production's settings, beside %j", async ([expected, files]) => {
+  const { environment } = await initialized({
+    'requirements.txt': 'Django\npsycopg2',
+    'manage.py': "os.environ.setdefault('DJANGO_SETTINGS_MODULE', 'shop.settings.production')",
+    'shop/settings/dev.py': '',
+    ...files,
+  });
+  expect(environment.DJANGO_SETTINGS_MODULE).toBe(expected);
+});

@@ -25,11 +25,13 @@ const hasFailed = (outcome: Outcome): boolean =>
   outcome instanceof PreparationFailed || (outcome.harvest.cases.length === 0 && outcome.exitCode !== 0);
 
 function describeFailure(outcome: Outcome): string {
-  const [heading, ...output] =
-    outcome instanceof PreparationFailed
-      ? outcome.message.split('\n')
-      : ['the command has failed without a writing request.', ...outcome.output];
-  return displayText(maskCredentials([heading, errorIn(output) ?? []].flat().join(' ')));
+  const isOfSuite = !(outcome instanceof PreparationFailed);
+  const [heading, ...output] = isOfSuite
+    ? ['the command has failed without a writing request.', ...outcome.output]
+    : outcome.message.split('\n');
+  // A runner's last line is only its summary.
+  const quoted = errorIn(output) ?? (isOfSuite ? undefined : output.at(-1));
+  return displayText(maskCredentials(quoted === undefined ? heading! : `${heading} ${quoted}`));
 }
 
 interface Retry {

@@ -65,7 +65,8 @@ async function migrate(
         lastLine = stripVTControlCharacters(line).trim() || lastLine;
       },
     });
-    if (givenUp.aborted) throw new MigrationTimedOut(output.failure(command, `did not end within ${minutesMax} minutes`).message);
+    if (givenUp.aborted)
+      throw new MigrationTimedOut(output.failure(command, `did not end within ${minutesMax} minutes`).message);
     if (exitCode !== 0) throw output.failure(command, `exited with code ${exitCode}`);
   } finally {
     clearInterval(timer);
@@ -84,9 +85,10 @@ async function migrateAt(
     ...given,
     PYTHONPATH: interpreterVariables(await writeAdapters(setting.folder), given).PYTHONPATH,
   };
-  await migrate(command, { ...variables, FTEST_HARVEST_LOGS: logs }, setting);
+  const first = migrate(command, { ...variables, FTEST_HARVEST_LOGS: logs }, setting);
+  await first.catch((error) => (setting.signal.aborted || error instanceof MigrationTimedOut) && Promise.reject(error));
   const hasOpenedSqlite = [...new AdapterLogs(logs).read()].some(([, { event }]) => event === 'sqlite');
-  if (!hasOpenedSqlite || (await copiers[protocolOfUrl(url)!].tableNames!(url)).length > 0) return;
+  if (!hasOpenedSqlite || (await copiers[protocolOfUrl(url)!].tableNames!(url)).length > 0) return first;
   setting.announce("the migration has used SQLite, so it runs again with the target's database in its place");
   await migrate(command, { ...variables, FTEST_HARVEST_DATABASE: url }, setting);
 }

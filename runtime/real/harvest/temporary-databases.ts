@@ -14,7 +14,7 @@ import { fingerprintOf } from '../../installed.ts';
 import type { Reaper } from '../../os/reaper.ts';
 import { entryPathOf } from '../../servers/initial-data.ts';
 import { LoopbackMachine } from '../loopback/machine.ts';
-import { isolatedMigrationOf, MigrationTimedOut, type MigrationSetting } from './isolated-migration.ts';
+import { isolatedMigrationOf, type MigrationSetting, MigrationTimedOut } from './isolated-migration.ts';
 import { logins } from './logins/logins.ts';
 
 export interface TemporaryDatabase {

@@ -105,4 +105,4 @@ def report_django():
     module = os.environ.get("DJANGO_SETTINGS_MODULE")
     if module:
         factory = {"module": "django.core.wsgi", "attribute": "get_wsgi_application", "arguments": {}}
-        _report("wsgi", f"django.core.wsgi with {module}", {**factory, "variables": {"DJANGO_SETTINGS_MODULE": module}})
+        _report("wsgi", f"django.core.wsgi with {module}", {**factory, "settings": module})

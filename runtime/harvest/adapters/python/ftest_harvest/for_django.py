@@ -22,7 +22,8 @@ DERIVED_VARIABLES = re.compile(
 def _around_requests(module, before, after):
     """`after` gets the request, the result of `before`, and the status."""
     handler = module.BaseHandler
-    get_response, get_response_async = handler.get_response, handler.get_response_async
+    # Django has had asynchronous handlers since 3.1.
+    get_response, get_response_async = handler.get_response, getattr(handler, "get_response_async", None)
 
     def wrapped(self, request):
         state, status = before(self, request), 500
@@ -111,7 +112,7 @@ class Settings:
             self.wanted, self.override = wanted, override_settings(**differing)
             self.override.enable()
             # A middleware may read the settings once, or turn itself off.
-            handler.load_middleware(is_async=is_async)
+            handler.load_middleware(**({"is_async": True} if is_async else {}))
 
 
 def _lazy_instance(reference):

@@ -1,6 +1,7 @@
 """`python -m ftest_harvest.serve FILE PORT` serves the application that application_origin.py has described in FILE."""
 
 import importlib
+import importlib.util
 import json
 import os
 import socketserver
@@ -19,10 +20,18 @@ def _argument_of(description):
     return description["value"] if "value" in description else type("Settings", (), description["attributes"])
 
 
+def _exists(module):
+    try:
+        return bool(module and importlib.util.find_spec(module))
+    except ImportError:
+        return False
+
+
 def _load(origin):
     sys.path[:0] = origin["paths"]
-    for name, value in origin.get("variables", {}).items():
-        os.environ.setdefault(name, value)
+    # The target's settings are likelier to be production's.
+    if "settings" in origin and not _exists(os.environ.get("DJANGO_SETTINGS_MODULE")):
+        os.environ["DJANGO_SETTINGS_MODULE"] = origin["settings"]
     found = getattr(importlib.import_module(origin["module"]), origin["attribute"])
     if "arguments" not in origin:
         return found
