@@ -29,7 +29,8 @@ test.each([
   ],
   [{ start: 'cd api && nodemon --watch . run.js' }, 'node api/run.js'],
   [{ start: 'node ./bin/www' }, 'node bin/www'],
-  [{ start: 'node dist/run.js', dev: 'tsx watch api/typed.ts | pino-pretty' }, 'node --import tsx api/typed.ts'],
+  [{ start: 'node dist/run.js', dev: 'tsx watch api/typed.ts | pino-pretty' }, 'node_modules/.bin/tsx api/typed.ts'],
+  [{ dev: 'nodemon api/typed.ts' }, 'node --import tsx api/typed.ts'],
   [{ dev: 'ts-node-dev --respawn api/typed.ts' }, 'node --require ts-node/register api/typed.ts'],
   [{ start: 'nest start' }, 'node index.js'],
 ])('reduces %j to its entry point', async (scripts, command) => {

@@ -52,6 +52,32 @@ test('--env-file has defaults for the plan, and may set NODE_OPTIONS', async () 
   );
 });
 
+test.for([
+  ['tsx runner.js', 'true false'],
+  ['node --import tsx runner.js', 'false false'],
+  ['node -r ts-node/register runner.js', 'false true'],
+])('a library recognizes the runner in %s as in real Node.js', async ([command, expected]) => {
+  const source = `console.log(String(process._preload_modules).includes('tsx'), Symbol.for('ts-node.register.instance') in process)`;
+  expect(await outputOf(command, { 'runner.js': source })).toEqual([expected]);
+});
+
+test('an asynchronous write to the output is not lost by an exit', async () => {
+  const source = `require('fs').write(1, 'the port is taken', () => {}); process.exit(1)`;
+  expect(await outputOf('node main.js', { 'main.js': source })).toEqual(['the port is taken']);
+});
+
+test.for([
+  ['process.exit(1)', [expect.stringMatching(/^ftest: .*\nError: no plugin/)]],
+  ['(console.log("failed"), process.exit(1))', ['failed']],
+  ['process.exit(0)', []],
+])(
+  'an uncaught error whose handler calls %s is added to the log only if it ends the program silently',
+  async ([handler, lines]) => {
+    const source = `process.on('unhandledRejection', () => ${handler}); Promise.reject(new Error('no plugin'))`;
+    expect(await outputOf('node main.js', { 'main.js': source })).toEqual(lines);
+  },
+);
+
 test('a hook can transform JavaScript', async () => {
   expect(await outputOf('node -r ./hook.js first.js', files)).toEqual(['hooked']);
 });

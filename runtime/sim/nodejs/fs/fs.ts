@@ -81,7 +81,9 @@ class Driver {
         return () => program.complete(() => callback(error));
       }
     };
-    program.complete(advance);
+    // Node finishes the work in its thread pool before it exits, so a logger such as pino does not lose its last line.
+    if (/^writev?$/.test(name) && this.calls.isStandardOutput(args[0] as number)) advance();
+    else program.complete(advance);
   }
 
   readonly run: Run = (name, ...args) =>

@@ -153,6 +153,11 @@ export class SystemCalls {
     return this.#open.get(fd)?.device === 0;
   }
 
+  isStandardOutput(fd: number): boolean {
+    const device = this.#open.get(fd)?.device;
+    return device === 1 || device === 2;
+  }
+
   open(target: Path, flags: number, mode: number): number {
     const file = this.call(
       'open',

@@ -18,6 +18,8 @@ export interface Settings {
   /** The modules from `--require`, which load before those from `--import`. */
   readonly requires?: readonly string[];
   readonly imports?: readonly string[];
+  /** The value of `process._preload_modules`, from which libraries tell whether they can load TypeScript. */
+  readonly preloadNames?: readonly string[];
   /** A file in the folder from which those modules are resolved. */
   readonly preloadsFrom?: string;
   readonly runner?: Runner;
@@ -142,6 +144,10 @@ export function settingsOf(
     execArgv: runner === 'node' ? execArgv : [],
     requires: valuesOf(options, '-r', '--require').filter(isPreload),
     imports: valuesOf(options, '--import').filter(isPreload),
+    preloadNames: [
+      ...(runner === 'tsx' ? [resolve(cwd, 'node_modules/tsx/dist/preflight.cjs')] : []),
+      ...valuesOf(options, '-r', '--require'),
+    ],
     preloadsFrom: resolve(cwd, 'index.js'),
     runner: { name, isIsolated, tsconfig: tsconfig && resolve(cwd, tsconfig) },
     title: valuesOf(options, '--title').at(-1),

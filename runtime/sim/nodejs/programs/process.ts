@@ -104,6 +104,8 @@ export function processOf(program: Program): SimulatedProcess {
     argv: [realProcess.execPath, launch.file, ...launch.args],
     argv0: 'node',
     execArgv: [...(launch.execArgv ?? [])],
+    _preload_modules: [...(launch.preloadNames ?? [])],
+    ...(launch.runner?.name === 'ts-node' && { [Symbol.for('ts-node.register.instance')]: { options: {} } }),
     allowedNodeEnvironmentFlags: new Set(),
     title: launch.title ?? 'node',
     pid,

@@ -50,6 +50,8 @@ export class Program extends Incarnation {
   #isExiting = false;
   #isLoading = false;
   #beforeExitAt = -1;
+  /** The latest uncaught error, unless the program has printed something since. */
+  #unprinted: { readonly error: unknown } | undefined;
 
   constructor(machine: Machine, launch: Launch) {
     super(machine);
@@ -72,6 +74,7 @@ export class Program extends Incarnation {
   }
 
   write(fd: 1 | 2, bytes: Buffer): void {
+    this.#unprinted = undefined;
     if (this.isAlive) this.launch.output(fd, bytes);
   }
 
@@ -100,7 +103,14 @@ export class Program extends Incarnation {
       this.#isExiting = true;
       this.call(() => process.emit('exit', Number(process.exitCode ?? 0)));
     }
-    this.#end(Number(process.exitCode ?? 0) & 255);
+    const exitCode = Number(process.exitCode ?? 0) & 255;
+    // A handler may pass the error to a logger that is turned off.
+    if (exitCode !== 0 && this.#unprinted !== undefined)
+      this.#print(
+        this.#unprinted.error,
+        'ftest: the program has caught this error at its top level, and printed nothing since:\n',
+      );
+    this.#end(exitCode);
   }
 
   /** Ends the process in the middle of an event. Its exit is reported when SIGKILL follows. */
@@ -148,6 +158,7 @@ export class Program extends Incarnation {
 
   #handleError(error: unknown, promise: Promise<unknown> | undefined): void {
     const { process } = this;
+    this.#unprinted = { error };
     const origin = promise === undefined ? 'uncaughtException' : 'unhandledRejection';
     const mode = promise && (this.launch.unhandledRejections ?? 'throw');
     try {
@@ -176,7 +187,10 @@ export class Program extends Incarnation {
     }
   }
 
-  #print(error: unknown): void {
-    this.write(2, Buffer.from(`${withoutSimulatorFrames(typeof error === 'string' ? error : inspect(error))}\n`));
+  #print(error: unknown, heading = ''): void {
+    this.write(
+      2,
+      Buffer.from(`${heading}${withoutSimulatorFrames(typeof error === 'string' ? error : inspect(error))}\n`),
+    );
   }
 }

@@ -220,6 +220,9 @@ export class Nodejs implements Language {
     if (file === undefined) return undefined;
     if (words[0] === 'bun') return ['bun', 'run', file];
     if (words.includes('fastify')) return ['node', 'node_modules/fastify-cli/cli.js', 'start', '-a', '0.0.0.0', file];
+    // Libraries such as @fastify/autoload recognize this runner, but not its hook.
+    if (words.includes('tsx') && !words.includes('node'))
+      return [this.locate('node_modules/.bin/tsx'), ...preloads, file];
     const hasLoader = words.includes('node') && preloads.length > 0;
     return ['node', ...(file.endsWith('ts') && !hasLoader ? this.#typeScriptLoader(words) : []), ...preloads, file];
   }
