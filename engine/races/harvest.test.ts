@@ -82,6 +82,19 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     ]);
   });
 
+  test('runs a case at the time of its test if its token would have expired', async () => {
+    const program = fixture('node/expiring.mjs');
+    const { counts, findings, pairs } = await search(targetOf(['node', program, 'serve']), `node ${program}`, {
+      stages: 1,
+      workers: 1,
+    });
+    expect(counts).toMatchObject({ routesHarvested: 2, routesReplayed: 2 });
+    expect(findings).toMatchObject([{ requests: ['POST /add', 'POST /add'], places: ['counters.total'] }]);
+    expect(pairs).toContainEqual(
+      expect.objectContaining({ requests: ['POST /stamp', 'POST /stamp'], status: 'passed' }),
+    );
+  });
+
   test('is reused until a file of the project changes', async () => {
     const [project, before] = [folderWith({ 'rules.js': 'old' }), process.cwd()];
     process.chdir(project);

@@ -1,5 +1,6 @@
 /** Decides which trials of a test share a boot, and builds their specs. */
 
+import { caseAt } from '../../harness/harvest/case-positions.ts';
 import { withOptions } from '../../harness/options/spec-options.ts';
 import type { Trial } from '../../harness/races/trial.ts';
 import type { Results } from '../../harness/results/results.ts';
@@ -43,6 +44,9 @@ export class Boots {
   #hasPlainNodejs = false;
   /** The time for which the application runs before the test, so that the jobs of its start do not fall into experiments. */
   #warmUpMs: number | undefined;
+  #casesAtOwnTime: readonly number[] | undefined;
+  /** Whether the programs have a harvest's adapters, which give source lines for Python and Ruby in every boot. */
+  #hasAdapters = false;
 
   constructor(otherLoadsStackTags: boolean, clockShiftMs = defaultClockShiftMs) {
     this.#clockShiftMs = clockShiftMs;
@@ -59,6 +63,12 @@ export class Boots {
     this.isSupervised = supervisesTrials(cost);
     this.#hasPlainNodejs = Object.keys(cost?.nodejsStarts ?? {}).length > 0;
     this.hasRequests = Boolean(trial?.recording?.requests.length);
+    const harvested = trial?.recording?.requests.filter(({ origin }) => origin !== undefined) ?? [];
+    this.#hasAdapters = harvested.length > 0;
+    if (this.#hasAdapters)
+      this.#casesAtOwnTime = [
+        ...new Set(harvested.flatMap(({ origin, position }) => (origin!.isAtOwnTime ? caseAt(position) : []))),
+      ];
     const idle = trial?.recording?.idle;
     if (idle?.hasDelayedStart) this.#warmUpMs = idle.background.watchedMs;
   }
@@ -72,6 +82,7 @@ export class Boots {
       ...(origin === 'other'
         ? { loadsStackTags: this.otherLoadsStackTags, clockShiftMs: this.#clockShiftMs }
         : { loadsStackTags: hasStackTags }),
+      ...(this.#casesAtOwnTime && { casesAtOwnTime: this.#casesAtOwnTime }),
       ...fields,
     };
     const spec = { ...base, seed: seedOf(base, boot), opTimeoutMs: trialMsMax, trial };

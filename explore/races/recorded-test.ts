@@ -77,7 +77,8 @@ function rulesOf(
   requests: readonly RecordedTwice[],
   ignored: readonly string[],
 ): DataRules {
-  const { startMs, endMs } = first.requests.at(-1)!.context;
+  const last = first.requests.findLast(({ origin }) => !origin?.isAtOwnTime) ?? first.requests.at(-1)!;
+  const { startMs, endMs } = last.context;
   const given: DataRules = {
     ...allowances.ignoredData.rule(exactRules, ignored),
     recentMs: [startMs - seedAgeMsMax, endMs],

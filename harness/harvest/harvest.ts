@@ -41,6 +41,8 @@ export interface HarvestedRequest extends Omit<HttpRequest, 'role' | 'port'> {
   /** The names of the mocks that were active. */
   readonly mocks: readonly string[];
   readonly status: number;
+  /** The time at which it began, on its test's clock. */
+  readonly timeMs?: number | undefined;
   /** The SQL tables that it wrote. */
   readonly writes: readonly string[];
 }

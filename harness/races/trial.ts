@@ -26,6 +26,8 @@ export interface Trial {
   readonly testSeed: number;
   /** The time by which all simulated clocks start later, so that the values that follow them show up. */
   readonly clockShiftMs?: number;
+  /** The indexes of a harvest's cases that run at the time of their tests. If absent, the recording finds out which need that. */
+  readonly casesAtOwnTime?: readonly number[];
   /** Whether a recording goes on after the test, to see what the application does by itself. */
   readonly watchesIdle?: boolean;
   /** Whether supervised programs get the code that reports their source lines. It is inactive until an experiment has `hasStackTags`. */
@@ -202,6 +204,8 @@ export interface RequestOrigin {
   /** Present with a deviation. */
   readonly evidence?: ReplayEvidence | undefined;
   readonly derivation?: Derivation | undefined;
+  /** Whether the clocks showed the time of its test. */
+  readonly isAtOwnTime?: boolean | undefined;
 }
 
 export interface RecordedRequest {

@@ -22,6 +22,7 @@ import { Participants } from './scripts/participants.ts';
 import { moveSequences } from './sequence-moves.ts';
 import type { TrialSetting } from './setting.ts';
 import { followUpMs } from './statement-watch.ts';
+import { TrialStart } from './trial-start.ts';
 import { UserTest } from './user-test.ts';
 
 /** Covers the quiet period after the last work. */
@@ -34,7 +35,7 @@ export class ExperimentRun {
   readonly #application: Application;
   readonly #exchanges = new Exchanges();
   readonly #checkpoints: ReadonlySet<string>;
-  readonly #startMs = Date.now();
+  readonly #start = new TrialStart();
 
   constructor(setting: TrialSetting, experiment: Experiment, data: DataWatch) {
     this.#setting = setting;
@@ -134,7 +135,13 @@ export class ExperimentRun {
     const observed = await runner.run(requests);
     const changes = await this.#data.changes();
     const endMs = sentMs + observed.workedMs + background.pollMs + settlingMs;
-    const context = { startMs: this.#startMs, sentMs, endMs, delayMs: observed.repliedMs, issued: await readIssued() };
+    const context = {
+      startMs: this.#start.wallMs,
+      sentMs,
+      endMs,
+      delayMs: observed.repliedMs,
+      issued: await readIssued(),
+    };
     return { ...observed, changes, context };
   }
 

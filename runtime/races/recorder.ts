@@ -31,6 +31,7 @@ import type { TrialSetting } from './setting.ts';
 import type { ExpectedRequest } from './sources/sender.ts';
 import { followUpMs, StatementWatch, untilQuiet } from './statement-watch.ts';
 import { withStoredReads } from './stored-reads.ts';
+import { TrialStart } from './trial-start.ts';
 import { UncomparedDataWatch } from './uncompared-data.ts';
 import { UserTest } from './user-test.ts';
 
@@ -58,9 +59,9 @@ export class Recorder {
   readonly #application: Application;
   readonly #watch: StatementWatch;
   readonly #hasWorkers: boolean;
-  readonly #requests: RecordedRequest[] = [];
-  readonly #startMs = Date.now();
+  readonly #start = new TrialStart();
   readonly #strayWork = new Map<string, Statement>();
+  #requests: RecordedRequest[] = [];
   #directStatements = 0;
   #restarts = 0;
   #hasReset = false;
@@ -87,6 +88,7 @@ export class Recorder {
       reset: () => (this.#hasReset = true),
       expect: (request) => (this.#expected = request),
       latest: () => this.#requests.at(-1),
+      withdraw: (some) => (this.#requests = this.#requests.filter((each) => !some.includes(each))),
       offer: (readers) => (this.#readers = readers),
     });
     const watchesIdle = this.#setting.trial.watchesIdle && this.#requests.length > 0;
@@ -107,7 +109,7 @@ export class Recorder {
   }
 
   get #context(): RunContext {
-    return { startMs: this.#startMs, endMs: Date.now(), delayMs: 0, issued: [] };
+    return { startMs: this.#start.wallMs, endMs: Date.now(), delayMs: 0, issued: [] };
   }
 
   #noteDirect({ empties, writes }: Statement): void {
@@ -179,13 +181,12 @@ export class Recorder {
     response: HttpResponse | undefined,
     statements: readonly Statement[],
   ): RequestOrigin {
-    const origin = { test: expected.test, route: expected.route, derivation: expected.derivation };
+    const { test, route, derivation, isAtOwnTime } = expected;
+    const origin = { test, route, derivation, ...(isAtOwnTime && { isAtOwnTime }) };
     const actual = { status: response?.status, writes: resourcesOf(statements).writes, tasks: tasksOf(statements) };
     const deviation = deviationFromTest(expected, actual, this.#hasWorkers);
     if (replay === undefined || deviation === undefined) return origin;
-    const evidence = replay.evidenceOf(expected, response);
-    if (this.#requests.length === 0 && this.#setting.trial.watchesIdle) replay.announce(expected, deviation, evidence);
-    return { ...origin, deviation, evidence };
+    return { ...origin, deviation, evidence: replay.evidenceOf(expected, response) };
   }
 
   /**

@@ -4,6 +4,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { errorIn, quoteReply, quoteServer, type ReplayEvidence } from '../../harness/harvest/failed-replay.ts';
 import type { HarvestedRequest } from '../../harness/harvest/harvest.ts';
 import type { HttpResponse } from '../../harness/races/http-messages.ts';
+import type { RequestOrigin } from '../../harness/races/trial.ts';
 import { maskCredentials, maskOfRun } from '../../harness/secrets/secrets.ts';
 import { displayText, truncate } from '../../history/display.ts';
 import { decompressed } from '../user-tests/application.ts';
@@ -42,11 +43,14 @@ export class ReplayWatch {
       variables: this.#server.variableNames,
     };
   }
+}
 
-  /** Reports the failure at once, because the other cases may take minutes. */
-  announce({ route }: HarvestedRequest, deviation: string, evidence: ReplayEvidence): void {
-    const { scope, credentials } = this.#setting;
-    const message = `the first harvested request, ${route}, ${deviation}. ${quoteServer(evidence)}`;
-    scope.announce?.(displayText(maskOfRun(credentials.values)(message)));
-  }
+/** Reports a failure of the first request at once, because the other cases may take minutes. */
+export function announceFailure(
+  { route, deviation, evidence }: RequestOrigin,
+  { scope, credentials }: TrialSetting,
+): void {
+  if (evidence === undefined) return;
+  const message = `the first harvested request, ${route}, ${deviation}. ${quoteServer(evidence)}`;
+  scope.announce?.(displayText(maskOfRun(credentials.values)(message)));
 }

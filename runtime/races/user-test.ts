@@ -43,6 +43,7 @@ export class UserTest {
     const observer: SourceObserver = {
       expect() {},
       latest: () => undefined,
+      withdraw() {},
       offer() {},
       ...listener,
       reset: (position) => {

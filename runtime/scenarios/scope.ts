@@ -52,6 +52,8 @@ export interface ScenarioScope {
   fileVersionsOf?(node: string): ReadonlyMap<string, string> | undefined;
   /** Stops the programs of these nodes until the returned function is called. It is not recorded as a fault. Absent in real time. */
   freeze?(nodes: readonly string[]): () => void;
+  /** Moves all wall clocks, including the scenario's. It is not recorded as a fault. Absent in real time. */
+  stepClocks?(deltaMs: number): void;
   /** Absent in real time. */
   programsOf?(node: string): NodePrograms;
   /** Gives the steps that follow from `send` this number as their `op`. */

@@ -34,6 +34,16 @@ function testName() {
   return startedTest;
 }
 
+/** Reads the clock that fake timers move. A mock of `Date.now` may have a result for only so many calls. */
+function testTimeMs() {
+  try {
+    const { Date: TestDate } = jestGlobal() ?? globalThis;
+    return Number(new TestDate());
+  } catch {
+    return undefined;
+  }
+}
+
 function followTestNames() {
   const { createContext } = vm;
   vm.createContext = function (...args) {
@@ -143,7 +153,8 @@ function record(request, response, describe) {
   const pairs = Object.entries(headers).flatMap(([name, values]) =>
     [values].flat().map((each) => [name, String(each)]),
   );
-  write({ event: 'begin', id, test: testName(), method, path: originalUrl, headers: pairs });
+  write({ event: 'begin', id, test: testName(), method, path: originalUrl, headers: pairs, timeMs: testTimeMs() });
+  sqlite.begin(id);
   let hasEnded = false;
   const finish = () => {
     if (hasEnded) return;

@@ -97,7 +97,8 @@ module FtestHarvest
       body = request.raw_post.to_s
       FtestHarvest.write(
         event: 'begin', id: id, test: FtestHarvest.current_test, method: request.method, path: request.original_fullpath,
-        headers: FtestHarvest.headers_of(request), context: FtestHarvest.context_of(request, self)
+        headers: FtestHarvest.headers_of(request), context: FtestHarvest.context_of(request, self),
+        timeMs: (Time.now.to_f * 1000).to_i
       )
       status = 500
       begin

@@ -12,6 +12,8 @@ import { contextHeader } from '../../harvest/adapter-files.ts';
 import { ForeignCopy } from '../../harvest/copies/copier.ts';
 import { copiers } from '../../harvest/copies/copiers.ts';
 import { keyOfContext, readCaseData, readHarvest } from '../../harvest/stored-harvest.ts';
+import { announceFailure } from '../replay-watch.ts';
+import { atOwnTime, isImprovement, mayNeedOwnTime, ownTimeOf } from './own-time.ts';
 import type { Sender, SenderSetting } from './sender.ts';
 
 /** The time for the background work of the first cases, which must not write into the data of the next. */
@@ -58,16 +60,22 @@ function describeSetUpError(error: unknown): string {
 const isOwnDefect = (error: unknown): boolean =>
   (error instanceof TypeError || error instanceof RangeError || error instanceof SyntaxError) && !('code' in error);
 
+interface CaseSetting extends SenderSetting {
+  readonly url: string;
+  readonly folder: string;
+  readonly harvested: HarvestedCase<string>;
+  readonly index: number;
+}
+
 /** Resolves with the recorded requests. An experiment has none, and ends the case at its own position. */
-async function sendCase(
-  url: string,
-  harvested: HarvestedCase<string>,
-  { observer }: SenderSetting,
-): Promise<readonly RecordedRequest[]> {
-  const { derivation } = harvested;
+async function attemptCase(setting: CaseSetting, isAtOwnTime: boolean): Promise<readonly RecordedRequest[]> {
+  const { url, folder, harvested, index, observer } = setting;
+  const { data, derivation } = harvested;
+  await load(readCaseData(folder, data), setting);
+  observer.reset(startOfCase(index));
   const recorded: RecordedRequest[] = [];
   for (const request of requestsOf(harvested)) {
-    observer.expect({ ...request, derivation });
+    observer.expect({ ...request, derivation, isAtOwnTime });
     await send(url, request);
     const latest = observer.latest();
     if (latest === undefined) continue;
@@ -75,6 +83,19 @@ async function sendCase(
     if (derivation === 'repetition' ? !mayApproachLimit(latest) : derivation && latest.exclusion) break;
   }
   return recorded;
+}
+
+/** The first recording tries a case again at its own time if it has not replayed, and keeps the better attempt. */
+async function sendCase(setting: CaseSetting): Promise<readonly RecordedRequest[]> {
+  const { harvested, index, trial, observer } = setting;
+  const attemptAtOwnTime = () => atOwnTime(harvested, setting, () => attemptCase(setting, true));
+  if (trial.casesAtOwnTime?.includes(index)) return attemptAtOwnTime();
+  const usual = await attemptCase(setting, false);
+  if (trial.casesAtOwnTime !== undefined || ownTimeOf(harvested) === undefined || !mayNeedOwnTime(usual)) return usual;
+  const repeated = await attemptAtOwnTime();
+  const [kept, other] = isImprovement(usual, repeated) ? [repeated, usual] : [usual, repeated];
+  observer.withdraw(other);
+  return kept;
 }
 
 /** A derived case is recorded only if its requests have replayed with the data of their own tests. */
@@ -102,8 +123,9 @@ export const sendHarvest: Sender<'harvest'> = async ({ folder }, setting) => {
   const hasWorkers = hasWorkerRole(setting.test, setting.system);
   observer.offer(readers);
   const replayed: RecordedRequest[] = [];
+  let isFirst = true;
   for (const [index, harvested] of cases.entries()) {
-    const { data, requests, derivation } = harvested;
+    const { requests, derivation } = harvested;
     if (warmsUp && index === warmUpCases) {
       await sleep(warmUpJobsMs);
       scope.checkpoint?.();
@@ -113,9 +135,10 @@ export const sendHarvest: Sender<'harvest'> = async ({ folder }, setting) => {
       scope.announce?.(`recorded ${index} of ${cases.length} cases with seed ${setting.test.spec.seed}`);
     if (wanted === undefined && !isWorthRecording(harvested, replayed)) continue;
     try {
-      await load(readCaseData(folder, data), setting);
-      observer.reset(startOfCase(index));
-      const recorded = await sendCase(url, harvested, setting);
+      const recorded = await sendCase({ ...setting, url, folder, harvested, index });
+      const [first] = recorded;
+      if (trial.watchesIdle && isFirst && first?.origin) announceFailure(first.origin, setting);
+      isFirst &&= first === undefined;
       if (derivation === undefined) replayed.push(...recorded.filter(({ exclusion }) => exclusion === undefined));
       if (warmsUp && hasWorkers && index < warmUpCases) await sleep(trial.experiment.background.pollMs + warmUpJobsMs);
     } catch (error) {

@@ -8,6 +8,7 @@ import type { TrialSetting } from '../setting.ts';
 export interface ExpectedRequest extends HarvestedRequest {
   /** That of its case. */
   readonly derivation: Derivation | undefined;
+  readonly isAtOwnTime: boolean;
 }
 
 /** Takes what only a source knows about its requests. */
@@ -18,6 +19,8 @@ export interface SourceObserver {
   expect(request: ExpectedRequest): void;
   /** Returns the request that was answered last, or undefined in an experiment. */
   latest(): RecordedRequest | undefined;
+  /** Removes requests from the recording, because the source has sent them twice. */
+  withdraw(requests: readonly RecordedRequest[]): void;
   /** Notes requests that the source does not send. */
   offer(readers: readonly ReadingRequest[]): void;
 }

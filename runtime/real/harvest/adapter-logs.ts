@@ -19,6 +19,8 @@ export interface BeginEvent {
   readonly headers: readonly (readonly [string, string])[];
   readonly context?: RequestContext;
   readonly mocks?: readonly string[];
+  /** The test's clock, which it may have frozen or moved. */
+  readonly timeMs?: number | null;
 }
 
 /** A request's use of one SQLite database. */
@@ -106,6 +108,7 @@ function isEvent(value: AdapterEvent): boolean {
     case 'begin':
       return (
         Number.isInteger(value.id) &&
+        Number.isFinite(value.timeMs ?? 0) &&
         [value.method, value.path, value.test ?? ''].every(isText) &&
         isListOf(value.mocks ?? [], isText) &&
         isListOf(value.headers, (header) => isListOf(header, isText))

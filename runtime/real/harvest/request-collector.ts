@@ -26,6 +26,8 @@ type Message = Omit<HttpRequest, 'role' | 'port'>;
 
 interface OpenRequest {
   readonly begin: BeginEvent;
+  /** A wall time. */
+  readonly timeMs: number;
   readonly seenAtMs: number;
   /** Its SQL statements that use data. */
   readonly accesses: SuiteStatement[];
@@ -133,7 +135,7 @@ export class RequestCollector {
     const seenAtMs = performance.now();
     for (const [id, other] of requests)
       if (other.begin.test !== begin.test && seenAtMs - other.seenAtMs > abandonedAfterMs) requests.delete(id);
-    requests.set(begin.id, { begin, seenAtMs, accesses: [] });
+    requests.set(begin.id, { begin, timeMs: begin.timeMs ?? Date.now(), seenAtMs, accesses: [] });
   }
 
   #end(end: EndEvent, processId: number, requests: OpenRequests): void {
@@ -189,13 +191,17 @@ export class RequestCollector {
     await this.server.noteData(processId, Object.fromEntries(entries), (name) => connectionTo(name)?.url);
   }
 
-  #conclude({ begin, accesses, copied, data = 'unreadable' }: OpenRequest, end: EndEvent, processId: number): void {
+  #conclude(
+    { begin, timeMs, accesses, copied, data = 'unreadable' }: OpenRequest,
+    end: EndEvent,
+    processId: number,
+  ): void {
     const { test, mocks = [] } = begin;
     const context = { ...begin.context, ...end.context };
     const message = messageOf(begin, end);
     const route = routeOf(message, end.route);
     const writes = tablesWritten(accesses);
-    const request = { ...message, test: test ?? '', route, context, mocks, status: end.status, writes };
+    const request = { ...message, test: test ?? '', route, context, mocks, status: end.status, writes, timeMs };
     this.chooser.observe(processId, request, accesses);
     // A GET that has failed in its test has usually written only to a log of errors.
     if (copied === undefined || (end.status >= 500 && begin.method === 'GET')) return;

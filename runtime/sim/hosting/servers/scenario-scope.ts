@@ -9,6 +9,7 @@ import { disksByNode } from '../../machine/files/simulated-disk.ts';
 import { trafficOf } from '../../machine/network/traffic.ts';
 import { unknownHostHints } from '../../machine/network/unknown-hosts.ts';
 import { runAs } from '../../machine/running.ts';
+import { stepWallClocks } from '../../machine/wall-clock.ts';
 import type { World } from '../../machine/world.ts';
 import type { Boot } from './boot.ts';
 import { frozenNodesOf } from './frozen-nodes.ts';
@@ -28,6 +29,7 @@ export function simulatedScope(world: World, system: TestedSystem, boot: Boot): 
     checkpoint: () => boot.passCheckpoint(),
     fileVersionsOf: (node) => world.stateOf(disksByNode).get(node)?.fileVersions(),
     freeze: (nodes) => world.stateOf(frozenNodesOf).freeze(nodes),
+    stepClocks: (deltaMs) => stepWallClocks(world, deltaMs),
     programsOf: (node) => programsOf(world, node),
     beginTrace() {
       const { recorder } = world.stateOf(trafficOf);

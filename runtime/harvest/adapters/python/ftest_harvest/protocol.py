@@ -1,6 +1,7 @@
 """Writes the events of a suite, and reads the contexts in a server, as docs/reference/harvest.md describes."""
 
 import base64
+import datetime
 import itertools
 import json
 import os
@@ -49,6 +50,15 @@ def _report_variables():
         _write({"event": "variables", "values": variables})
 
 
+def _time_ms():
+    """Reads the clock that freezegun and time-machine move. A mock of time.time may have a result for only so many calls."""
+    try:
+        return int(float(datetime.datetime.now(datetime.timezone.utc).timestamp()) * 1000)
+    except Exception:
+        # The test has replaced the class.
+        return None
+
+
 def begin(method, path, headers, context=None, more_mocks=()):
     """Returns the request's id."""
     request_id = next(_ids)
@@ -65,6 +75,7 @@ def begin(method, path, headers, context=None, more_mocks=()):
             "headers": [[name, str(value)] for name, value in headers if value not in ("", None)],
             "context": context or {},
             "mocks": sorted({*mocks.values(), *more_mocks}),
+            "timeMs": _time_ms(),
         }
     )
     return request_id

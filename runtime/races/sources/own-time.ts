@@ -1,0 +1,50 @@
+/**
+ * Runs a harvested case at the time of its test, when its tokens had not expired, or to which the test had moved its clock. Only a case
+ * that needs this gets it, because the clocks of its boots can then differ by only a second, which shows fewer of the values that follow them.
+ */
+
+import type { HarvestedCase } from '../../../harness/harvest/harvest.ts';
+import type { RecordedRequest } from '../../../harness/races/trial.ts';
+import type { TrialSetting } from '../setting.ts';
+
+const clockShiftMsMax = 1300;
+
+/** The simulated clocks cannot show a time before 1970, and their microseconds must stay exact. */
+const plausibleMs = { min: Date.UTC(1971, 0), max: Date.UTC(2200, 0) };
+
+/** Returns the time of the latest request of the case's test, because that request's token must not come from the future. */
+export function ownTimeOf({ requests }: HarvestedCase<unknown>): number | undefined {
+  const latestMs = Math.max(
+    ...requests.flatMap(({ test, timeMs }) => (test === requests[0]!.test ? (timeMs ?? []) : [])),
+  );
+  return latestMs >= plausibleMs.min && latestMs <= plausibleMs.max ? Math.ceil(latestMs) : undefined;
+}
+
+/** An experiment never returns from the `work` of its own case, so it keeps that time. */
+export async function atOwnTime<Result>(
+  harvested: HarvestedCase<unknown>,
+  { scope, trial }: TrialSetting,
+  work: () => Promise<Result>,
+): Promise<Result> {
+  const deltaMs = ownTimeOf(harvested)! + Math.min(trial.clockShiftMs ?? 0, clockShiftMsMax) - Date.now();
+  scope.stepClocks?.(deltaMs);
+  try {
+    return await work();
+  } finally {
+    scope.stepClocks?.(-deltaMs);
+  }
+}
+
+const deviatingOf = (attempt: readonly RecordedRequest[]): readonly RecordedRequest[] =>
+  attempt.filter(({ origin }) => origin?.deviation !== undefined);
+
+/** A request without a reply has ended or blocked the server, which is too costly to repeat. */
+export const mayNeedOwnTime = (attempt: readonly RecordedRequest[]): boolean =>
+  deviatingOf(attempt).length > 0 && attempt.every(({ reply }) => reply.status !== undefined);
+
+/** If only the login has improved, the later failure is still the one that the user must see. */
+export function isImprovement(before: readonly RecordedRequest[], after: readonly RecordedRequest[]): boolean {
+  const [earlier, later] = [deviatingOf(before), deviatingOf(after)];
+  if (earlier.length !== later.length) return later.length < earlier.length;
+  return earlier[0]?.reply.status === 401 && later[0]?.reply.status !== 401;
+}
