@@ -1,6 +1,6 @@
 /** Turns `--harvest COMMAND` into a source of requests. It runs the command unless its inputs are those of an earlier harvest. */
 
-import { relative } from 'node:path';
+import { relative, resolve } from 'node:path';
 import { type Harvest, omissions, routesOf, type TestSelection } from '../../harness/harvest/harvest.ts';
 import { hasWorkerRole } from '../../harness/harvest/workers.ts';
 import type { RequestSource } from '../../harness/races/request-source.ts';
@@ -8,7 +8,7 @@ import { maskCredentials, registerCommand, registerEnvironment } from '../../har
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { Test } from '../../harness/spec/resolved-test.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
-import { type ContainerSystem, identityPorts } from '../../harness/systems/container-system.ts';
+import { type ContainerPlan, type ContainerSystem, identityPorts } from '../../harness/systems/container-system.ts';
 import { databasePorts, descriptorOf, protocolOfUrl, urlsOf } from '../../harness/systems/databases.ts';
 import { displayList, displayText, plural } from '../../history/display.ts';
 import {
@@ -18,6 +18,7 @@ import {
   readHarvestOutputs,
   saveHarvest,
 } from '../../runtime/harvest/stored-harvest.ts';
+import { findProgram } from '../../runtime/installed.ts';
 import { harvestOnce, harvestWithFallbacks } from '../../runtime/real/harvest/harvest-attempts.ts';
 import type { HarvestedSuite, HarvestSetting } from '../../runtime/real/harvest/harvest-suite.ts';
 import { repositoryHash } from '../../runtime/real/harvest/repository-hash.ts';
@@ -37,8 +38,13 @@ const host = '127.0.0.1';
 /** A test runner sets these itself, but only if they are not set. */
 const modeVariable = /^(?:RAILS|RACK|NODE|APP)_ENV$/;
 
-/** Returns the variables of the application's first node, as if everything ran on localhost at its usual port. */
-function variablesOf({ roles = [], nodeIds, targetOptions }: Test, system: ContainerSystem): Record<string, string> {
+interface FirstNode {
+  readonly plan: ContainerPlan;
+  readonly urls: Readonly<Record<string, string>>;
+}
+
+/** Plans the application's first node as if everything ran on localhost at its usual port. */
+function firstNodeOf({ roles = [], nodeIds, targetOptions }: Test, system: ContainerSystem): FirstNode {
   const ports = identityPorts(system);
   const members = roles.flatMap(({ role, nodes }) => nodes.map((id) => ({ id, role, address: host, ports })));
   const first = members.find(({ role }) => roles.some((each) => each.role === role && each.hasClients));
@@ -53,6 +59,15 @@ function variablesOf({ roles = [], nodeIds, targetOptions }: Test, system: Conta
     urls,
     options: targetOptions,
   });
+  return { plan, urls };
+}
+
+function programOf({ entrypoint = [], command = [], workingFolder = '.' }: ContainerPlan): string | undefined {
+  const [name] = [...entrypoint, ...command];
+  return name && (name.includes('/') ? resolve(workingFolder, name) : findProgram(name));
+}
+
+function variablesOf({ plan, urls }: FirstNode, system: ContainerSystem): Record<string, string> {
   registerEnvironment({ ...system.defaultEnvironment, ...plan.environment });
   const usual = Object.values(urls).map((url) => [descriptorOf(protocolOfUrl(url))!.urlVariable, url]);
   const own = Object.entries(plan.environment ?? {}).filter(([name]) => !modeVariable.test(name));
@@ -153,8 +168,9 @@ export async function harvestSourceOf(
   checkTarget(test, system);
   registerCommand(command);
   const notify = (message: string): void => void emit({ type: 'runtime', message });
+  const firstNode = firstNodeOf(test, system);
   const variables = {
-    ...variablesOf(test, system),
+    ...variablesOf(firstNode, system),
     ...(hasWorkerRole(test, system) && { FTEST_HARVEST_WORKERS: '1' }),
   };
   const repository = repositoryHash();
@@ -177,6 +193,7 @@ export async function harvestSourceOf(
   if (folder === undefined) {
     const setting: HarvestSetting = {
       command,
+      serverProgram: programOf(firstNode.plan),
       variables,
       test,
       system,

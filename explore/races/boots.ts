@@ -58,6 +58,11 @@ export class Boots {
     return this.isSupervised && this.otherLoadsStackTags;
   }
 
+  /** Whether a harvest's confirmations start from `other`, although its programs may have no source lines there. */
+  get confirmsHarvestInOther(): boolean {
+    return this.#hasAdapters && !this.#hasPlainNodejs;
+  }
+
   /** Adapts later boots to the first recording. Its cost decides whether Node.js programs get checkpoints too. */
   learnFrom({ cost, trial }: Results): void {
     this.isSupervised = supervisesTrials(cost);
@@ -95,7 +100,8 @@ export class Boots {
 
   /** Returns the boot from which a run branches. */
   #originOf(boot: Boot, hasStackTags: boolean): Boot {
-    const hasLinesInOther = this.otherLoadsStackTags && (this.isSupervised || !this.#hasPlainNodejs);
+    const hasLinesInOther =
+      this.confirmsHarvestInOther || (this.otherLoadsStackTags && (this.isSupervised || !this.#hasPlainNodejs));
     return boot === 'confirming' && hasStackTags && hasLinesInOther ? 'other' : boot;
   }
 }

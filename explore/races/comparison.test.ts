@@ -215,6 +215,40 @@ describe('confirmations', () => {
     const observation = ({ script }) => script === 'race' && { holdsReached: 1 };
     expect(outcomeOf(await search({ requests: [deposit], observation }))).toBe(outcome);
   });
+
+  describe('of a harvest', () => {
+    const searchWith = (request) =>
+      search({
+        source: { kind: 'harvest', folder: '', endedAtMs: 0, routes: 1, omitted: {} },
+        requests: [
+          { ...request, harvested: { test: 'a', route: 'POST /deposits', status: 200, writes: ['accounts'] } },
+        ],
+        observation: () => ({ steps: [] }),
+      });
+    const shiftsOf = ({ trials }) => trials.filter(isConfirming).map(({ clockShiftMs }) => clockShiftMs > 0);
+
+    test('needs no third boot if the shifted clocks give the same difference', async () => {
+      const results = await searchWith(racyDeposit);
+      expect([outcomeOf(results), shiftsOf(results)]).toEqual([lostUpdate, [true]]);
+    });
+
+    test('is repeated with the usual clocks if the shifted ones hide the difference', async () => {
+      const isShifted = (context) => isConfirming(context) && context.clockShiftMs > 0;
+      const results = await searchWith(depositExcept(isShifted, safeDeposit.handle));
+      expect([outcomeOf(results), shiftsOf(results)]).toEqual([lostUpdate, [true, false]]);
+    });
+
+    test('still dismisses a difference that no other boot has', async () => {
+      function* leaveTrace() {
+        yield* safeDeposit.handle();
+        yield* insert('traces');
+        return reply(200);
+      }
+      const isOdd = ({ boot, script }) => boot === 'main' && script === 'race';
+      const deposit = post('/deposits', (context) => (isOdd(context) ? leaveTrace() : safeDeposit.handle(context)));
+      expect((await searchWith(deposit)).findings).toEqual([]);
+    });
+  });
 });
 
 describe('crashes', () => {

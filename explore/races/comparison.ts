@@ -126,11 +126,25 @@ export class Comparison {
     throw new Untestable('runs-differ', `the runs do not repeat: they differ in ${again.places[0] ?? 'the replies'}`);
   }
 
-  /** The clocks of `confirming` may be so far ahead that a signature with a fixed time has expired. */
-  async #repeatInAnotherBoot({ order, run: { replies } }: Suspect, variation: Variation): Promise<Run> {
+  /** The clocks of `confirming` may be so far ahead that a signature or a harvested row with a fixed time has expired. */
+  async #repeatInAnotherBoot(suspect: Suspect, variation: Variation): Promise<Run> {
+    const {
+      order,
+      run: { replies },
+    } = suspect;
     const run = await this.#perform(order, 'confirming', variation);
     const hasNewRefusal = run.replies.some((reply, i) => mayRefuseSignature(reply) && !mayRefuseSignature(replies[i]));
-    return hasNewRefusal ? this.#perform(order, 'third', variation) : run;
+    const isDoubtful =
+      hasNewRefusal || (this.#test.trials.confirmsAfterFixedTimes && !(await this.#repeats(suspect, run)));
+    return isDoubtful ? this.#perform(order, 'third', variation) : run;
+  }
+
+  /** Whether a run has a suspect's statuses, and its difference in exactly the same places. */
+  async #repeats(suspect: Suspect, run: Run): Promise<boolean> {
+    const outlineOf = ({ kind, places, run: { replies, holdsReached } }: Suspect): string =>
+      JSON.stringify([kind, places.toSorted(), replies.map((reply) => reply?.status), holdsReached]);
+    const again = await this.#suspectOf(run, suspect.order, suspect.excused);
+    return again !== undefined && outlineOf(again) === outlineOf(suspect);
   }
 
   /** A fault of a job has had hours already, so only missing work gets a further day. No later job takes a message back. */

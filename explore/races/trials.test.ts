@@ -3,15 +3,19 @@ import { specOptions } from '../../harness/options/spec-options.ts';
 import { plainExperiment, Trials } from './trials.ts';
 
 /** Returns the boot seed, the seed, and whether the clocks are shifted, for a recording and a confirmation. */
-async function bootsOf(nodejsStarts, boot, kind = 'scenario') {
+async function bootsOf(nodejsStarts, boot, kind = 'scenario', steps = []) {
   const specs = [];
   const spec = { seed: 10, runtime: 'sim', trial: { source: { kind } } };
   const trials = new Trials({ spec }, async (each) => {
     specs.push(each);
-    return { checkers: {}, cost: { nodejsStarts }, trial: { observation: { holdsReached: 1 } } };
+    const recording = { requests: [{ position: [1, 0], origin: kind === 'harvest' ? {} : undefined }] };
+    return { checkers: {}, cost: { nodejsStarts }, trial: { recording, observation: { holdsReached: 1, steps } } };
   });
   await trials.record();
-  await trials.perform({ ...plainExperiment({ script: { type: 'race', holds: [] } }), isTraced: true }, boot);
+  await trials.perform(
+    { ...plainExperiment({ script: { type: 'race', holds: [] }, background: { sites: [] } }), isTraced: true },
+    boot,
+  );
   return specs.map((each) => [specOptions(each).bootSeed, each.seed, each.trial.clockShiftMs > 0]);
 }
 
@@ -21,14 +25,21 @@ test("a native application's confirmations branch from the boot of the first rec
   expect(await bootsOf({}, 'confirming')).toEqual([recording, [11, 12, true]]);
 });
 
-test('a third boot has the usual clocks, and harvests and plain Node.js programs always get it', async () => {
+test('a third boot has the usual clocks, and plain Node.js programs always get it', async () => {
   expect(await bootsOf({}, 'third')).toEqual([recording, [12, 12, false]]);
-  expect(await bootsOf({}, 'confirming', 'harvest')).toEqual([recording, [12, 12, false]]);
+  expect(await bootsOf({ app1: 1 }, 'confirming', 'harvest')).toEqual([recording, [12, 12, false]]);
   expect(await bootsOf({ app1: 1 }, 'confirming')).toEqual([recording, [12, 12, false]]);
 });
 
 const update = { kind: 'statement', site: 'UPDATE a', verb: 'update', writes: ['a'], request: 0, source: 'app.js:1' };
 const read = { kind: 'statement', site: 'SELECT a', verb: 'select', reads: ['a'] };
+
+test("a harvest's confirmation needs a third boot only if its adapter gives no source lines", async () => {
+  const inOther = [recording, [11, 12, true]];
+  expect(await bootsOf({}, 'confirming', 'harvest', [update])).toEqual(inOther);
+  const unnamed = { ...update, source: undefined };
+  expect(await bootsOf({}, 'confirming', 'harvest', [unnamed])).toEqual([...inOther, [12, 12, false]]);
+});
 
 test.each([
   ['knows all senders', update, [true]],

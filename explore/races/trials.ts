@@ -48,8 +48,8 @@ function asUntestable(error: unknown): never {
   throw error;
 }
 
-/** Harvested rows have fixed times, so the clocks of `other` could make a difference disappear. */
-const mayConfirmInOther = ({ runtime, trial }: TestSpec): boolean =>
+/** A harvest's server often fails at first, and each failure would need a further boot without the code for source lines. */
+const loadsStackTagsEarly = ({ runtime, trial }: TestSpec): boolean =>
   capabilitiesOf(runtime).deterministic && trial!.source.kind !== 'harvest';
 
 type Outline = Pick<Experiment, 'position' | 'name' | 'script' | 'background' | 'isCold'>;
@@ -70,7 +70,7 @@ export class Trials {
   readonly #runSpec: RunSpec;
   readonly #boots: Boots;
 
-  constructor(test: RacedTest, run: RunSpec, boots = new Boots(mayConfirmInOther(test.spec))) {
+  constructor(test: RacedTest, run: RunSpec, boots = new Boots(loadsStackTagsEarly(test.spec))) {
     this.test = test;
     this.#runSpec = run;
     this.#boots = boots;
@@ -83,6 +83,11 @@ export class Trials {
   /** Jobs need hours of waiting, and the responses to their statements. */
   get canTestJobs(): boolean {
     return capabilitiesOf(this.test.spec.runtime).virtualTime;
+  }
+
+  /** Whether the clocks of `confirming` are ahead of the fixed times in harvested rows, which could change a difference. */
+  get confirmsAfterFixedTimes(): boolean {
+    return this.#boots.confirmsHarvestInOther;
   }
 
   async record(): Promise<CheckedReport> {
@@ -161,8 +166,8 @@ export class Trials {
   }
 
   /**
-   * A confirmation goes without stack tags if the application does not work with them. It is repeated outside the supervisor if a
-   * Node.js program would then give a better explanation.
+   * A confirmation goes without stack tags if the application does not work with them. It is repeated in a third boot if a
+   * Node.js program may then give a better explanation.
    */
   async #runConfirmation(experiment: Experiment, boot: Boot): Promise<Results> {
     const attempt = (hasStackTags: boolean): Promise<Results> =>
@@ -172,9 +177,9 @@ export class Trials {
     const hasReachedHold =
       observation !== undefined && (observation.holdsReached > 0 || !('holds' in experiment.script));
     if (!hasReachedHold) return attempt(false);
-    const hadSupervisedNodejs = boot === 'confirming' && this.#boots.tagsNodejsInOther;
-    const needsPlainNodejs = hadSupervisedNodejs && !namesAllSenders(observation, experiment.background);
-    return needsPlainNodejs ? this.#runConfirmation(experiment, 'third') : results!;
+    const mayLackLines = boot === 'confirming' && (this.#boots.tagsNodejsInOther || this.#boots.confirmsHarvestInOther);
+    const needsThird = mayLackLines && !namesAllSenders(observation, experiment.background);
+    return needsThird ? this.#runConfirmation(experiment, 'third') : results!;
   }
 
   #run(boot: Boot, fields: Partial<Trial>): Promise<Results> {

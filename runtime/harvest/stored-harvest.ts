@@ -10,7 +10,7 @@ import { getOrInsert } from '../../checkers/group-by.ts';
 import type { DataCopy, Harvest, RequestContext } from '../../harness/harvest/harvest.ts';
 import { cacheFolder } from '../../harness/support/cache-folder.ts';
 import type { PreparedData } from '../../harness/systems/databases.ts';
-import type { TreeEntry } from '../disk/file-tree.ts';
+import { type TreeEntry, writeTree } from '../disk/file-tree.ts';
 import type { GeneratedFile } from './generated-files.ts';
 
 /** A further harvest stays as long as a search may still be reading it. */
@@ -35,6 +35,8 @@ export interface HarvestOutputs {
 
 export interface NewHarvest extends Harvest {
   readonly outputs?: HarvestOutputs;
+  /** The modules that Python has compiled. */
+  readonly bytecode?: readonly TreeEntry[] | undefined;
   /** The suite's own schemas, by the names of their databases. */
   readonly schemas?: ReadonlyMap<string, string>;
 }
@@ -50,6 +52,9 @@ export const keyOfContext = (context: RequestContext): string => hashOf(JSON.str
 
 export const schemaFileOf = (folder: string, database: string): string => join(folder, `schema-of-${database}.sql`);
 
+/** Returns a folder for PYTHONPYCACHEPREFIX, which may not exist. */
+export const bytecodeFolderOf = (folder: string): string => join(folder, 'bytecode');
+
 export const removeHarvests = (): Promise<void> => rm(parent(), { recursive: true, force: true });
 
 /** Returns the folder of the harvest with these inputs, if there is one. */
@@ -61,11 +66,18 @@ export async function findHarvest(inputs: string): Promise<string | undefined> {
 }
 
 /** Resolves with the folder, and removes the harvests that were used longest ago. */
-export async function saveHarvest(inputs: string, { outputs, schemas, ...harvest }: NewHarvest): Promise<string> {
+export async function saveHarvest(
+  inputs: string,
+  { outputs, schemas, bytecode, ...harvest }: NewHarvest,
+): Promise<string> {
   const [folder, partial] = [join(parent(), hashOf(inputs)), join(parent(), randomUUID())];
   await mkdir(partial, { recursive: true, mode: 0o700 });
   if (outputs !== undefined) await writeFile(join(partial, outputsFile), gzipSync(serialize(outputs), { level: 1 }));
   for (const [database, sql] of schemas ?? []) await writeFile(schemaFileOf(partial, database), sql);
+  if (bytecode !== undefined) {
+    await mkdir(bytecodeFolderOf(partial));
+    writeTree(bytecodeFolderOf(partial), bytecode);
+  }
   const cases = [];
   for (const { data, ...rest } of harvest.cases) {
     const text = JSON.stringify(data);

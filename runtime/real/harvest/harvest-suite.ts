@@ -20,6 +20,7 @@ import { templateVariablesOf } from './logins/postgres-admitter.ts';
 import { withTlsVariables } from './logins/tls.ts';
 import { RequestCollector } from './request-collector.ts';
 import { schemasOf } from './sqlite-requests.ts';
+import { SuiteBytecode } from './suite-bytecode.ts';
 import { type DatabasesSetting, type TemporaryDatabase, withTemporaryDatabases } from './temporary-databases.ts';
 
 export interface HarvestAttempt extends Pick<DatabasesSetting, 'skipsMigration' | 'usesDefaults'> {
@@ -30,6 +31,8 @@ export interface HarvestAttempt extends Pick<DatabasesSetting, 'skipsMigration' 
 export interface HarvestSetting
   extends Omit<DatabasesSetting, 'folder' | 'reaper' | 'isolation' | keyof HarvestAttempt> {
   readonly command: string;
+  /** The path of the program that the target's first node runs, if that exists. */
+  readonly serverProgram: string | undefined;
   /** These replace the variables of ftest's own process. */
   readonly variables: Readonly<Record<string, string>>;
   /** If present, only the requests of these tests are kept. */
@@ -56,10 +59,12 @@ export async function harvestSuite(setting: HarvestSetting & HarvestAttempt): Pr
   const folder = await mkdtemp(join(tmpdir(), 'ftest-'));
   const reaper = new Reaper(folder);
   try {
-    return await withIsolation({ ...setting, folder, reaper }, (isolation) => {
-      const isolated = { ...setting, folder, reaper, isolation };
+    const bytecode = new SuiteBytecode(setting.serverProgram, folder);
+    const suite = await withIsolation({ ...setting, folder, reaper }, (isolation) => {
+      const isolated = { ...setting, folder, reaper, isolation: bytecode.applyTo(isolation), migrationOutcome: {} };
       return withTemporaryDatabases(isolated, (databases) => runSuite(isolated, databases));
     });
+    return { ...suite, harvest: { ...suite.harvest, bytecode: bytecode.read() } };
   } finally {
     await rm(folder, { recursive: true, force: true });
     reaper.dismiss();

@@ -1,6 +1,9 @@
 /**
  * Compiles a virtual environment whose installer has not, as uv and Poetry do not. Every start would otherwise compile its
  * packages again. The cache is complete before a run begins, and read-only in it, so no run depends on an earlier one.
+ *
+ * A program imports only a small part of a large environment. A harvest's suite has already compiled that part, so its server gets
+ * the suite's bytecode instead, and compiles the few other modules at each start.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash, randomUUID } from 'node:crypto';
@@ -14,6 +17,9 @@ import { statOf } from '../../disk/file-tree.ts';
 /** Fewer files compile quickly enough in each run. */
 const uncompiledFilesMin = 200;
 
+/** A suite that leaves fewer files has run with another environment, or with `-B`. */
+const suiteFilesMin = 50;
+
 /** With PYTHONPYCACHEPREFIX, Python ignores the standard library's own bytecode, so that is compiled too. */
 const compileScript = `
 import compileall, os, re, sys
@@ -21,43 +27,107 @@ compileall.compile_dir(os.path.dirname(os.__file__), quiet=2, rx=re.compile('/(t
 compileall.compile_dir(sys.argv[1], quiet=2)
 `;
 
-/** The results by environment and by the time of its last installation. */
+/** Python replaces a link whose file is outdated, and never writes through it. Before 3.8, it would ignore the folder. */
+const linkScript = `
+import os, sys
+assert sys.version_info >= (3, 8)
+packages, project = sys.argv[1:]
+for top, skipped in [(os.path.dirname(os.__file__), ['test', 'idlelib']), (packages, []), (project, ['node_modules'])]:
+    for folder, children, names in os.walk(top):
+        children[:] = [name for name in children if name[0] != '.' and name not in skipped + ['site-packages']]
+        if os.path.basename(folder) != '__pycache__':
+            continue
+        mirror = '.' + os.path.dirname(folder)
+        os.makedirs(mirror, exist_ok=True)
+        for name in names:
+            if name.endswith(sys.implementation.cache_tag + '.pyc') and not os.path.lexists(mirror + '/' + name):
+                os.symlink(folder + '/' + name, mirror + '/' + name)
+`;
+
+interface Environment {
+  readonly python: string;
+  readonly packages: string;
+  readonly installedMs: number;
+}
+
+/** The results by environment, by the time of its last installation, and by suite. */
 const caches = new Map<string, { readonly folder: string | undefined }>();
 
 const hashOf = (text: string): string => createHash('sha1').update(text).digest('hex');
 
-/** Returns the folder for PYTHONPYCACHEPREFIX, or undefined unless the program is in an environment that needs one. */
-export function pythonCacheFor(program: string): string | undefined {
-  const environment = dirname(dirname(program));
-  if (!existsSync(join(environment, 'pyvenv.cfg'))) return undefined;
+const namesBelow = (folder: string): readonly string[] =>
+  orUndefined(() => readdirSync(folder, { recursive: true, encoding: 'utf8' })) ?? [];
+
+function environmentOf(program: string): Environment | undefined {
+  const folder = dirname(dirname(program));
+  if (!existsSync(join(folder, 'pyvenv.cfg'))) return undefined;
   const [version] =
-    orUndefined(() => readdirSync(join(environment, 'lib')))?.filter((name) => name.startsWith('python')) ?? [];
-  const packages = join(environment, `lib/${version}/site-packages`);
+    orUndefined(() => readdirSync(join(folder, 'lib')))?.filter((name) => name.startsWith('python')) ?? [];
+  const packages = join(folder, `lib/${version}/site-packages`);
   const installedMs = statOf(packages)?.mtimeMs;
-  if (installedMs === undefined) return undefined;
-  return getOrInsert(caches, `${packages} ${installedMs}`, () => ({
-    folder: prepare(join(environment, 'bin/python'), packages),
-  })).folder;
+  return installedMs === undefined ? undefined : { python: join(folder, 'bin/python'), packages, installedMs };
 }
 
-function prepare(python: string, packages: string): string | undefined {
-  const names = readdirSync(packages, { recursive: true, encoding: 'utf8' });
+/** Returns the names of the packages' source files, unless nearly all have bytecode. */
+function uncompiledSourcesOf({ packages }: Environment): readonly string[] | undefined {
+  const names = namesBelow(packages);
   const sources = names.filter((name) => name.endsWith('.py')).sort();
-  if (sources.length - names.filter((name) => name.endsWith('.pyc')).length < uncompiledFilesMin) return undefined;
+  return sources.length - names.filter((name) => name.endsWith('.pyc')).length < uncompiledFilesMin
+    ? undefined
+    : sources;
+}
+
+/**
+ * Returns the folder for PYTHONPYCACHEPREFIX, or undefined unless the program is in an environment that needs one.
+ *
+ * @param suiteBytecode The folder that a harvest's suite has had in that variable.
+ */
+export function pythonCacheFor(program: string, suiteBytecode?: string): string | undefined {
+  const environment = environmentOf(program);
+  if (environment === undefined) return undefined;
+  const { packages, installedMs } = environment;
+  return getOrInsert(caches, `${packages} ${installedMs} ${suiteBytecode}`, () => {
+    const ofSuite = suiteBytecode === undefined ? [] : namesBelow(join(suiteBytecode, packages));
+    const isEnough = ofSuite.filter((name) => name.endsWith('.pyc')).length >= suiteFilesMin;
+    return { folder: isEnough ? realpathSync(suiteBytecode!) : compileAll(environment) };
+  }).folder;
+}
+
+/**
+ * Creates a folder for PYTHONPYCACHEPREFIX with links to the bytecode that the standard library, the packages, and the project
+ * have. Returns its real path, or undefined unless the program is in an environment that needs one.
+ */
+export function linkExistingBytecode(program: string, folder: string): string | undefined {
+  const environment = environmentOf(program);
+  if (environment === undefined || uncompiledSourcesOf(environment) === undefined) return undefined;
+  return fill(folder, environment.python, [linkScript, environment.packages, process.cwd()]);
+}
+
+function compileAll(environment: Environment): string | undefined {
+  const { python, packages } = environment;
+  const sources = uncompiledSourcesOf(environment);
+  if (sources === undefined) return undefined;
   const stamps = [python, ...sources.map((name) => join(packages, name))].map((path) => [path, statOf(path)?.mtimeMs]);
   const versions = join(cacheFolder('python'), hashOf(packages));
   const folder = join(versions, hashOf(stamps.join()));
   if (existsSync(folder)) return realpathSync(folder);
+  const filled = fill(folder, python, [compileScript, packages]);
+  const outdated = readdirSync(versions)
+    .map((name) => join(versions, name))
+    .filter((path) => !path.startsWith(folder));
+  for (const path of outdated) rmSync(path, { recursive: true, force: true });
+  return filled;
+}
+
+/** Runs a script in a new folder, which gets its name once it is complete. Returns its real path, or undefined after a failure. */
+function fill(folder: string, python: string, scriptAndArgs: readonly string[]): string | undefined {
   const partial = `${folder}.${randomUUID()}`;
   mkdirSync(partial, { recursive: true, mode: 0o700 });
   const env = { PYTHONPYCACHEPREFIX: partial, PYTHONHASHSEED: '0' };
   // Without `site`, and outside the project, none of the user's code runs.
-  const { status } = spawnSync(python, ['-S', '-c', compileScript, packages], { env, cwd: partial, stdio: 'ignore' });
+  const { status } = spawnSync(python, ['-S', '-c', ...scriptAndArgs], { env, cwd: partial, stdio: 'ignore' });
   // Another thread may have been faster.
   if (status === 0) orUndefined(() => renameSync(partial, folder));
-  const outdated = readdirSync(versions)
-    .map((name) => join(versions, name))
-    .filter((path) => !path.startsWith(folder));
-  for (const path of [partial, ...outdated]) rmSync(path, { recursive: true, force: true });
+  rmSync(partial, { recursive: true, force: true });
   return existsSync(folder) ? realpathSync(folder) : undefined;
 }

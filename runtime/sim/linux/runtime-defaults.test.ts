@@ -4,6 +4,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { runAs } from '../machine/running.ts';
 import { nativeLaunchOf } from './launch.ts';
 import { NativeProgram } from './program.ts';
+import { linkExistingBytecode, pythonCacheFor } from './python-cache.ts';
 import { withRuntimeDefaults } from './runtime-defaults.ts';
 import { hasPython, hasSupervisor, onMachines, python } from './testing/machines.ts';
 
@@ -30,6 +31,8 @@ test.each([
     /^--no-concurrent-recompilation --interrupt-budget=.* --invocation-count-for-turbofan=.* --no-memory-reducer$/,
   ],
   [['/opt/node', '--concurrent-recompilation'], {}, /^$/],
+  [['/opt/python3'], {}, /^OPENBLAS_NUM_THREADS=1 /],
+  [['/opt/python3'], { OMP_NUM_THREADS: '4' }, /^(?!.*OPENBLAS)/],
   [['/opt/server', '--node', 'java'], {}, /^$/],
 ])('%j with %j gets only the defaults that it has not chosen', (command, env, expected) => {
   expect(settingsOf(command, env)).toMatch(expected);
@@ -56,7 +59,8 @@ test.skipIf(!hasSupervisor).each([
   expect(await outputOf(command)).toBe('false --allow-natives-syntax\n');
 });
 
-test.skipIf(!hasPython)('a virtual environment without bytecode is compiled before its first run', async () => {
+/** Returns a folder with a virtual environment that has no bytecode, and with ftest's cache. */
+function uncompiledEnvironment() {
   const folder = mkdtempSync('/tmp/ftest-');
   onTestFinished(() => {
     vi.unstubAllEnvs();
@@ -66,6 +70,26 @@ test.skipIf(!hasPython)('a virtual environment without bytecode is compiled befo
   const packages = `${folder}/venv/lib/${readdirSync(`${folder}/venv/lib`)[0]}/site-packages`;
   for (let i = 0; i < 200; i++) writeFileSync(`${packages}/module${i}.py`, '');
   vi.stubEnv('XDG_CACHE_HOME', `${folder}/cache`);
+  return { folder, packages };
+}
+
+test.skipIf(!hasPython)("a harvest's server gets the bytecode of its suite, and nothing else is compiled", () => {
+  const { folder, packages } = uncompiledEnvironment();
+  const program = `${folder}/venv/bin/python`;
+  const importModules = (from, to, env) =>
+    execFileSync(program, ['-c', `for i in range(${from}, ${to}): __import__(f'module{i}')`], { env });
+  importModules(0, 1, {});
+  for (let i = 200; i < 210; i++) writeFileSync(`${packages}/module${i}.py`, '');
+  const ofSuite = linkExistingBytecode(program, `${folder}/suite`);
+  importModules(1, 60, { PYTHONPYCACHEPREFIX: ofSuite });
+  expect(pythonCacheFor(program, ofSuite)).toBe(ofSuite);
+  expect(readdirSync(ofSuite + packages)).toHaveLength(60);
+  expect(readdirSync(`${packages}/__pycache__`)).toHaveLength(1);
+  expect(readdirSync(folder)).not.toContain('cache');
+});
+
+test.skipIf(!hasPython)('a virtual environment without bytecode is compiled before its first run', async () => {
+  const { folder, packages } = uncompiledEnvironment();
   const script = 'import module1, os; print(os.path.exists(module1.__cached__), id(object()))';
   const first = await outputOf([`${folder}/venv/bin/python`, '-c', script]);
   expect(first).toMatch(/^True/);

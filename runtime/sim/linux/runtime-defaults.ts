@@ -7,6 +7,7 @@ import { basename, delimiter, resolve } from 'node:path';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { interpreterOf } from '../../installed.ts';
+import type { Machine } from '../machine/incarnation.ts';
 import { readFileSync, statOf, taped } from './checkpoint/taped-files.ts';
 import { HostRoot } from './files/host-root.ts';
 import type { RootFolder } from './files/root-folder.ts';
@@ -23,7 +24,7 @@ interface RuntimeDefault {
   /** Further settings that `apply` makes. */
   readonly implied?: readonly string[];
   /** Returns undefined if it cannot apply the setting. */
-  apply(launch: NativeLaunch, setting: string, root: RootFolder): NativeLaunch | undefined;
+  apply(launch: NativeLaunch, setting: string, root: RootFolder, machine: Machine): NativeLaunch | undefined;
 }
 
 const pythonFolder = '/.ftest/python';
@@ -70,6 +71,13 @@ const defaults: readonly RuntimeDefault[] = [
     setting: `PYTHONPYCACHEPREFIX=${pythonFolder}`,
     apply: withPythonCache,
   },
+  // NumPy and SciPy each start a thread that spins at first, and each reading of the cycle counter stops it.
+  {
+    program: /\bpython/,
+    choice: /(?:OPENBLAS|GOTO|OMP)_NUM_THREADS/,
+    setting: 'OPENBLAS_NUM_THREADS=1',
+    apply: withVariable,
+  },
   // Installed programs always get this variable.
   { program: /\bpython/, choice: /PYTHONDONTWRITEBYTECODE/, setting: 'PYTHONDONTWRITEBYTECODE=1', apply: withVariable },
 ];
@@ -97,7 +105,7 @@ export function withRuntimeDefaults(
   const settings: string[] = [];
   let changed = launch;
   for (const { program, choice, setting, implied = [], apply } of defaults) {
-    const next = program.test(commands) && !choice.test(choices) ? apply(changed, setting, root) : undefined;
+    const next = program.test(commands) && !choice.test(choices) ? apply(changed, setting, root, machine) : undefined;
     if (next === undefined) continue;
     changed = next;
     settings.push(setting, ...implied);
@@ -145,9 +153,14 @@ function withNodeOption(launch: NativeLaunch, option: string, root: RootFolder):
   return withVariable(launch, `PATH=${nodeFolder}${delimiter}${env.PATH}`);
 }
 
-function withPythonCache(launch: NativeLaunch, assignment: string, root: RootFolder): NativeLaunch | undefined {
+function withPythonCache(
+  launch: NativeLaunch,
+  assignment: string,
+  root: RootFolder,
+  machine: Machine,
+): NativeLaunch | undefined {
   if (!(root instanceof HostRoot)) return undefined;
-  const cache = pythonCacheFor(launch.file);
+  const cache = pythonCacheFor(launch.file, machine.suiteBytecode);
   if (cache === undefined) return undefined;
   root.showRealFolder(cache, pythonFolder);
   return withVariable(launch, assignment);

@@ -39,6 +39,8 @@ export class Machine {
   forwarding: { readonly port: number; readonly to: BoundAddress } | undefined;
   /** The paths of the files that a harvest has generated, and that the real disk therefore lacks. */
   generatedFiles: ReadonlySet<string> = new Set();
+  /** Set in a harvest. The folder has the modules that Python has compiled for the suite. */
+  suiteBytecode: string | undefined;
   /** Set in a container. Returns the real path of the file of which one of its own is a copy. */
   projectFileOf: ((path: string) => string | undefined) | undefined;
   /** Set if the machine is a server's node. */

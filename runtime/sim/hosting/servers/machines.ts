@@ -10,7 +10,7 @@ import { hasDistinctPorts, sharesLocalhost } from '../../../../harness/systems/l
 import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
 import { needsDiskModel } from '../../../disk/node-disk.ts';
 import { withAdapters } from '../../../harvest/adapter-files.ts';
-import { readHarvestOutputs } from '../../../harvest/stored-harvest.ts';
+import { bytecodeFolderOf, readHarvestOutputs } from '../../../harvest/stored-harvest.ts';
 import { LineSplitter } from '../../../host/wire.ts';
 import type { StartClient } from '../../../os/start-client.ts';
 import { type Attachment, declaredAddressesOf } from '../../../pods/attachments.ts';
@@ -164,9 +164,12 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
     const outputs = harvest && runAs(undefined, () => readHarvestOutputs(harvest.folder));
     const generated = (database === undefined && plan.container === undefined && outputs?.files) || [];
     machine.generatedFiles = new Set(generated.map(({ path }) => path));
-    const canTag = disk instanceof NativeDisk && trial?.loadsStackTags && database === undefined;
+    machine.suiteBytecode = harvest && bytecodeFolderOf(harvest.folder);
+    // A harvest loads the adapters for Python and Ruby anyway.
+    const canTag = disk instanceof NativeDisk && (trial?.loadsStackTags || harvest) && database === undefined;
     if (canTag) this.#taggingDisks.push(disk);
-    let latest = sandboxFor(canTag ? withAdapters(withStackTags(plan), { FTEST_STACK_TAGS: stackTagSwitch }) : plan);
+    const tagged = canTag && trial?.loadsStackTags ? withStackTags(plan) : plan;
+    let latest = sandboxFor(canTag ? withAdapters(tagged, { FTEST_STACK_TAGS: stackTagSwitch }) : plan);
     for (const { path, bytes, mode } of generated) (disk as SimulatedDisk).writeDurably(path, bytes, mode);
     // The programs of a container cannot see that shared files have other inode numbers in each command.
     const mayShare = trial ?? (plan.container && specOptions(this.#test.spec).bootSeed !== undefined);
