@@ -144,8 +144,10 @@ describe.skipIf(!canSimulate)("a harvest's server", () => {
     const target = targetOf(missingServer, {
       db: { kind: 'postgres', migrate: [...manage, 'migrate'], inputs: [fixture('django-sqlite')] },
     });
+    // The search then gets the migration from the cache.
+    await expect(search(target, 'true')).rejects.toThrow('sent no request');
     const results = await search(target, `${manage.join(' ')} test teams`, onlyRecording);
     expect(results.counts).toMatchObject({ routesHarvested: 1, routesReplayed: 1 });
-    expect(adjustmentsOf(results)).toEqual(['environment', 'command']);
+    expect(adjustmentsOf(results)).toEqual(['environment', 'migrate', 'command']);
   });
 });

@@ -94,7 +94,7 @@ const describeEnd = (exitCode: number | null): string =>
 function adviseOnDatabase({ sqlitePlaces }: HarvestedSuite): string {
   if (sqlitePlaces.length === 0) return "The suite must use them, as the target's variables say.";
   const places = displayList(sqlitePlaces.slice(0, placesShownMax).map((place) => relative('', place)));
-  return `The suite opens SQLite in ${places}. ftest converts SQLite's rows only for Python, and only if the target has PostgreSQL or MySQL with the same tables. Otherwise make the suite use DATABASE_URL. races cannot test an application that supports only SQLite.`;
+  return `The suite opens SQLite in ${places}. ftest converts SQLite's rows only if the target has PostgreSQL or MySQL with the same tables, and in Node.js only for the packages sqlite3 and better-sqlite3. Otherwise make the suite use DATABASE_URL. races cannot test an application that supports only SQLite.`;
 }
 
 function explainEmpty(suite: HarvestedSuite): string {

@@ -65,14 +65,14 @@ function withAdjustments(test: RacedTest, adjustments: ServerAdjustments): Raced
 }
 
 function remediesOf(harvest: StoredHarvest, { defaultEnvironment = {} }: ContainerSystem): Remedies {
-  const { server, variables, usesSqlite = false } = harvest;
+  const { server, variables, usesSqlite = false, isSqliteOfPython = false } = harvest;
   const { ofShell, withheld } = furtherVariablesOf(variables);
   return {
     shellVariables: Object.keys(ofShell),
     withheldVariables: Object.keys(withheld),
     defaultVariables: Object.keys(defaultEnvironment).filter((name) => !(name in variables.taken)),
     hasSchema: hasOwnSchema(server),
-    usesSqlite,
+    usesSqlite: usesSqlite && isSqliteOfPython,
     application: server.application?.name,
   };
 }

@@ -147,6 +147,7 @@ export function describeAdjustments(adjustments: ServerAdjustments = {}): readon
     variables && `environment (it got the suite's ${displayList(variables)})`,
     fromShell && `environment (it got the variables of your shell${needed})`,
     replacesSqlite && 'environment (ftest replaced SQLite, with which these races may be impossible)',
+    adjustments.replacesSqliteInMigration && "migrate (it used SQLite, so ftest gave it the target's database)",
     listener && `clientPorts (it listens on ${describeAddress(listener)})`,
     usesSuiteSchema && "schema or migrate (it got the suite's tables, which may lack constraints of production)",
     application && `command (ftest served ${application}, which may have the settings of the tests)`,

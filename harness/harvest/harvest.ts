@@ -111,6 +111,8 @@ export interface Harvest<Data = DataCopy> {
   readonly server: SuiteServer;
   /** Whether the data of a request comes from SQLite. */
   readonly usesSqlite?: boolean;
+  /** Whether Python has opened it. Only then can ftest give the server another database. */
+  readonly isSqliteOfPython?: boolean;
   readonly cases: readonly HarvestedCase<Data>[];
   /** One successful request for each route that reads. */
   readonly readers: readonly ReadingRequest[];

@@ -61,6 +61,8 @@ export interface ServerAdjustments {
   readonly usesSuiteAddresses?: boolean;
   /** Connects a Python server to the target's database if its settings select SQLite. */
   readonly replacesSqlite?: boolean;
+  /** The same for the target's `migrate`, which has already run. */
+  readonly replacesSqliteInMigration?: boolean;
   /** Adds the target's `defaultEnvironment`. */
   readonly usesDefaults?: boolean;
   /** The roles without clients that do not start, and are left out. */

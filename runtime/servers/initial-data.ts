@@ -44,11 +44,18 @@ export async function removeInitialData(): Promise<void> {
   for (const folder of [entryFolder(), emptyEntryFolder()]) await rm(folder, { recursive: true, force: true });
 }
 
+export interface MigrationOutcome {
+  /** Whether the migration has got the target's database in place of SQLite. */
+  hasReplacedSqlite?: boolean;
+}
+
 /** Runs migrations on a private view of the project, whose files are therefore cached with the data. */
 export interface IsolatedMigration {
   /** Changes with the project's files. */
   readonly key: string;
   readonly execute: Execute;
+  /** `execute` fills it, and it is cached too. */
+  readonly outcome: MigrationOutcome;
   /** Returns undefined if they cannot all be cached. */
   generatedFiles(): readonly GeneratedFile[] | undefined;
   restore(file: GeneratedFile): Promise<void>;
@@ -76,6 +83,7 @@ interface Entry {
   readonly prepared: PreparedData | undefined;
   readonly createdAtMs: number;
   readonly files?: readonly GeneratedFile[];
+  readonly outcome?: MigrationOutcome | undefined;
 }
 
 /** A generated file may have a secret, and the GitHub action does not share an entry with this suffix. */
@@ -99,12 +107,18 @@ export async function fillVolumes(
 ): Promise<PreparedData | undefined> {
   const { volumes = [], preparation } = plan;
   const migration = preparation?.migrate && access.migration;
-  const unpack = async ({ archives, files = [] }: Entry): Promise<void> => {
+  const unpack = async ({ archives, files = [], outcome }: Entry): Promise<void> => {
+    if (migration) Object.assign(migration.outcome, outcome);
     for (const file of files) await migration?.restore(file);
     for (const [i, folder] of volumes.entries()) await access.unpack(folder, archives[i] as Buffer);
   };
-  const pack = async (prepared: PreparedData | undefined, files: readonly GeneratedFile[]): Promise<Entry> => ({
+  const pack = async (
+    prepared: PreparedData | undefined,
+    files: readonly GeneratedFile[],
+    outcome: MigrationOutcome | undefined,
+  ): Promise<Entry> => ({
     files,
+    outcome,
     archives: await Promise.all(volumes.map((folder) => access.pack(folder))),
     prepared: withCommand(prepared, undefined),
     createdAtMs: Date.now(),
@@ -115,7 +129,10 @@ export async function fillVolumes(
     const prepared = await runInitializer(each, access.sandboxFor, endpoint, execute);
     const files = migration && each.preparation ? migration.generatedFiles() : [];
     if (files !== undefined)
-      await saveInitialData(files.length > 0 ? path + withFilesSuffix : path, pack(prepared, files));
+      await saveInitialData(
+        files.length > 0 ? path + withFilesSuffix : path,
+        pack(prepared, files, migration && each.preparation ? migration.outcome : undefined),
+      );
     return prepared;
   };
 

@@ -11,6 +11,7 @@ const { relative } = require('node:path');
 const vm = require('node:vm');
 const { threadId } = require('node:worker_threads');
 const nest = require('./nest.cjs');
+const sqlite = require('./sqlite.cjs');
 
 const log = `${process.env.FTEST_HARVEST_LOGS}/${process.pid}.jsonl`;
 const write = (event) => appendFileSync(log, `${JSON.stringify({ version: 1, ...event })}\n`, { mode: 0o600 });
@@ -128,8 +129,12 @@ function callingPlace() {
 function followSqlite() {
   const { dlopen } = process;
   process.dlopen = function (...args) {
-    if (/sqlite[^/]*\.node$/.test(args[1])) write({ event: 'sqlite', place: callingPlace() ?? args[1] });
-    return dlopen.apply(this, args);
+    const [addon, file] = args;
+    const isSqlite = /sqlite[^/]*(?:\/prebuilds\/[^/]+)?\.node$/.test(file);
+    if (isSqlite) write({ event: 'sqlite', place: callingPlace() ?? file });
+    const result = dlopen.apply(this, args);
+    if (isSqlite) sqlite.follow(addon.exports);
+    return result;
   };
 }
 
@@ -167,6 +172,7 @@ function record(request, response, describe) {
       route,
       body: body.toString('base64'),
       context: nest.contexts.get(request),
+      sqlite: sqlite.end(id),
     });
   };
   response.prependListener('finish', finish).prependListener('close', finish);

@@ -100,13 +100,17 @@ module FtestHarvest
         headers: FtestHarvest.headers_of(request), context: FtestHarvest.context_of(request, self),
         timeMs: (Time.now.to_f * 1000).to_i
       )
+      Sqlite::USES[id] = {}
       status = 500
       begin
         request.env['ftest.is_recording'] = true
         super.tap { status = self.response.status }
       ensure
         request.env.delete('ftest.is_recording')
-        FtestHarvest.write(event: 'end', id: id, status: status, route: "#{controller_path}##{name}", body: [body].pack('m0'))
+        FtestHarvest.write(
+          event: 'end', id: id, status: status, route: "#{controller_path}##{name}", body: [body].pack('m0'),
+          sqlite: Sqlite::USES.delete(id).values
+        )
       end
     end
   end
@@ -182,6 +186,8 @@ module FtestHarvest
   end
 
   if LOGS
+    require_relative 'sqlite'
+    on_definition('SQLite3::Database') { |database| database.prepend(Sqlite::Tracing) }
     on_definition('ActionController::Metal') { |controller| controller.prepend(Recording) }
     on_definition('Minitest::Test') { |test| test.prepend(TestNames) }
     on_definition('Minitest::Test') { |test| test.singleton_class.prepend(Selection) } if TESTS

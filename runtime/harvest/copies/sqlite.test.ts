@@ -19,6 +19,9 @@ const postgres = {
     ['boolean', '1', 'true'],
     ['bigint', '9007199254740993', '9007199254740993'],
     ['timestamptz', '2020-01-02 03:04:05.000006', '2020-01-02 04:04:05.000006+01'],
+    ['timestamptz', '1577934245006', '2020-01-02 04:04:05.006+01'],
+    ['timestamp', '1577934245', '2020-01-02 03:04:05'],
+    ['date', '1577934245006', '2020-01-02'],
     ['interval', '86401000002', '1 day 00:00:01.000002'],
     ['interval', '1969-12-31 23:59:58.500000', '-00:00:01.5'],
     ['uuid', hex, uuid],
@@ -38,6 +41,7 @@ const mysql = {
   values: [
     ['bit(8)', '10', '0A'],
     ['datetime(6)', '2020-01-02T03:04:05.000006+01:00', '2020-01-02 02:04:05.000006'],
+    ['datetime(3)', '1577934245006.0', '2020-01-02 03:04:05.006'],
     ['binary(16)', uuid, hex.toUpperCase()],
     ['blob', '\\x00ff', '00FF'],
     ['blob', "')", '2729'],
@@ -79,7 +83,10 @@ for (const [protocol, { database, canRun, execute, values }] of Object.entries({
     test('are refused if they do not fit', async () => {
       await execute(server.url, 'CREATE TABLE short (name varchar(2))');
       await expect(load('short', ['name'], ['ann'])).rejects.toThrow(/too long/);
-      await expect(load('other', ['name'], ['ann'])).rejects.toThrow(ForeignCopy);
+      const error = await load('other', ['name'], ['ann']).catch((each) => each);
+      expect(error).toBeInstanceOf(ForeignCopy);
+      // The tables may be missing for another reason.
+      expect(error.message).toMatch(/^(?!.*SQLite).*such as other/);
     });
   });
 }

@@ -48,7 +48,7 @@ export function fitted(copy: DatabaseCopy, targets: readonly ServerTable[], conv
   });
   if (pairs.length === 0)
     throw new ForeignCopy(
-      "its test uses SQLite, and the target's database has none of those tables; the migration and the server must use the target's database, because races cannot test SQLite",
+      `the target's database has none of its test's tables${copy.tables[0] ? `, such as ${copy.tables[0].name}` : ''}; the target's schema, its migration, or the server must create them there`,
     );
   return {
     ...copy,
@@ -70,8 +70,19 @@ function instantOf(value: string): { readonly wholeMs: number; readonly fraction
   return Number.isNaN(wholeMs) ? undefined : { wholeMs, fraction };
 }
 
+/** A smaller Unix time is in seconds. In milliseconds it would precede 1974. */
+const unixMsMin = 1e11;
+
+/** Knex stores a time as milliseconds since the epoch, and Drizzle as seconds. */
+function withoutUnixTime(value: string): string {
+  if (!/^-?\d{1,14}(?:\.0)?$/.test(value)) return value;
+  return new Date(Number(value) * (Math.abs(Number(value)) < unixMsMin ? 1000 : 1)).toISOString();
+}
+
+const dateOf = (value: string): string => withoutUnixTime(value).replace(/T.*/, '');
+
 function inUtc(value: string, suffix = ''): string {
-  const instant = instantOf(value);
+  const instant = instantOf(withoutUnixTime(value));
   if (instant === undefined) return value;
   return `${new Date(instant.wholeMs).toISOString().slice(0, 19).replace('T', ' ')}${instant.fraction}${suffix}`;
 }
@@ -101,6 +112,7 @@ export const toPostgres: Convert = (value, type) => {
   if (type === 'bytea') return `\\x${hexOf(value)}`;
   if (type === 'uuid') return uuidOf(value);
   if (/^interval\b/.test(type)) return intervalOf(value);
+  if (type === 'date') return dateOf(value);
   return /^timestamp\b/.test(type) ? inUtc(value, '+00') : value;
 };
 
@@ -110,6 +122,7 @@ export const toMysql: Convert = (value, type) => {
   if (type === 'binary(16)' && /^(?:[0-9a-f]{4}-?){8}$/i.test(value)) return value.replaceAll('-', '');
   if (isBinaryInMysql(type)) return hexOf(value);
   if (type === 'uuid') return uuidOf(value);
+  if (type === 'date') return dateOf(value);
   return /^(?:datetime|timestamp)\b/.test(type) ? inUtc(value) : value;
 };
 

@@ -10,7 +10,7 @@ import type { Namespaces } from './isolation/namespaces.ts';
 import { logins } from './logins/logins.ts';
 import type { ServerObserver } from './server-observer.ts';
 import { type ConnectionSetting, type FindInode, SuiteConnection } from './suite-connection.ts';
-import type { TemporaryDatabase } from './temporary-databases.ts';
+import type { DatabasesSetting, TemporaryDatabase } from './temporary-databases.ts';
 
 /** Linux allows 107 bytes, and the socket has a longer name at first. */
 const socketPathBytesMax = 106;
@@ -31,12 +31,16 @@ export class DatabaseListeners {
   }
 
   /** @param settings A text that may name further ports. */
-  async open(databases: readonly TemporaryDatabase[], folder: string, settings: string): Promise<void> {
+  async open(
+    databases: readonly TemporaryDatabase[],
+    { folder, announce }: Pick<DatabasesSetting, 'folder' | 'announce'>,
+    settings: string,
+  ): Promise<void> {
     const taken = new Set(databases.map(({ usualPort }) => usualPort));
     for (const database of databases) {
       const { protocol, url, usualPort } = database;
       const { admitter, socketPath, defaults } = logins[protocol];
-      const admit = await admitter?.(url);
+      const admit = await admitter?.(url, announce);
       const accept = (socket: Socket): void => this.#accept(socket, { database, admit });
       for (const port of [usualPort, ...portsNamedIn(settings, protocol).filter((each) => !taken.has(each))]) {
         taken.add(port);

@@ -29,7 +29,7 @@ export interface HarvestAttempt extends Pick<DatabasesSetting, 'skipsMigration' 
 }
 
 export interface HarvestSetting
-  extends Omit<DatabasesSetting, 'folder' | 'reaper' | 'isolation' | keyof HarvestAttempt> {
+  extends Omit<DatabasesSetting, 'folder' | 'reaper' | 'isolation' | 'migrationOutcome' | keyof HarvestAttempt> {
   readonly command: string;
   /** The path of the program that the target's first node runs, if that exists. */
   readonly serverProgram: string | undefined;
@@ -89,6 +89,10 @@ function outputsOf({ isolation, announce }: DatabasesSetting, databases: readonl
   };
 }
 
+/** Only the adapter for Python may report no place. A command may also run tools in other languages. */
+const isOfPython = (places: readonly string[]): boolean =>
+  places.length === 0 || places.some((place) => /\.py:\d+$/.test(place));
+
 async function runSuite(
   setting: HarvestSetting & HarvestAttempt & DatabasesSetting,
   databases: readonly TemporaryDatabase[],
@@ -137,7 +141,7 @@ async function runSuite(
     adviceShown = collector.advice.size;
   }, progressEveryMs);
   try {
-    await listeners.open(databases, setting.folder, settingsOf(setting.command, given));
+    await listeners.open(databases, setting, settingsOf(setting.command, given));
     const ended = await setting.isolation.run({
       command: setting.command,
       variables: { ...listeners.defaults, ...given, ...recordingVariables(adapters, logs, given) },
@@ -151,12 +155,14 @@ async function runSuite(
       endedAtMs: Date.now(),
       requests: collector.requestCount,
       usesSqlite: collector.usesSqlite,
+      isSqliteOfPython: isOfPython([...collector.sqlitePlaces]),
       variables: chooseVariables(collector.variables.setBySuite({ ...listeners.defaults, ...given }), ofTarget),
       ...collector.chooser.conclude(),
       server: {
         ...collector.server.conclude(),
         adjustments: {
           usesSuiteSchema: setting.skipsMigration,
+          replacesSqliteInMigration: setting.migrationOutcome.hasReplacedSqlite === true,
           usesDefaults: setting.usesDefaults,
           usesSuiteAddresses: setting.omitsPlanVariables,
         },

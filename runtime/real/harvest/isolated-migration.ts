@@ -10,7 +10,12 @@ import { protocolOfUrl } from '../../../harness/systems/databases.ts';
 import { displayText, truncate } from '../../../history/display.ts';
 import { interpreterVariables } from '../../harvest/adapter-files.ts';
 import { copiers } from '../../harvest/copies/copiers.ts';
-import { type Execute, type IsolatedMigration, newCommandOutput } from '../../servers/initial-data.ts';
+import {
+  type Execute,
+  type IsolatedMigration,
+  type MigrationOutcome,
+  newCommandOutput,
+} from '../../servers/initial-data.ts';
 import { writeAdapters } from './adapter-copy.ts';
 import { AdapterLogs } from './adapter-logs.ts';
 import { settingsOf } from './database-ports.ts';
@@ -20,6 +25,7 @@ import { withRelays } from './migration-relays.ts';
 
 export interface MigrationSetting {
   readonly isolation: Isolation;
+  readonly migrationOutcome: MigrationOutcome;
   /** The hash of the repository before the harvest. */
   readonly repository: string;
   readonly folder: string;
@@ -91,6 +97,7 @@ async function migrateAt(
   if (!hasOpenedSqlite || (await copiers[protocolOfUrl(url)!].tableNames!(url)).length > 0) return first;
   setting.announce("the migration has used SQLite, so it runs again with the target's database in its place");
   await migrate(command, { ...variables, FTEST_HARVEST_DATABASE: url }, setting);
+  setting.migrationOutcome.hasReplacedSqlite = true;
 }
 
 const executeAt =
@@ -107,6 +114,7 @@ const executeAt =
 export const isolatedMigrationOf = (url: string, setting: MigrationSetting): IsolatedMigration => ({
   key: setting.repository,
   execute: executeAt(url, setting),
+  outcome: setting.migrationOutcome,
   generatedFiles() {
     const { files, omitted } = setting.isolation.changedFiles(cachedFilesMax);
     return omitted.length === 0 ? files : undefined;

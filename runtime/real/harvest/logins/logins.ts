@@ -12,7 +12,7 @@ interface Logins {
   readonly logIn: LogIn;
   accountsAt(url: string): Promise<Accounts>;
   /** Prepares a temporary server for a suite. */
-  admitter?(url: string): Promise<Admit>;
+  admitter?(url: string, announce: (message: string) => void): Promise<Admit>;
   /** Matches the paths of such a server's Unix sockets. */
   readonly socketPath: RegExp;
   readonly portVariable: string;

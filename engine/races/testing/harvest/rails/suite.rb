@@ -4,6 +4,8 @@ require_relative 'project'
 require 'minitest/autorun'
 require 'action_controller/test_case'
 
+Counter.connection.execute(File.read("#{__dir__}/../schema.sql")) if Counter.connection.adapter_name == 'SQLite'
+
 module InTransaction
   def before_setup
     Counter.connection.begin_transaction(joinable: false)
