@@ -54,6 +54,7 @@ export { type ProgramRunSpec, type RunOptions, type RunSpec, run } from './engin
 export { type RunManyOptions, runMany } from './engine/runs/run-many.ts';
 export { type ScorecardOptions, scorecard } from './engine/runs/scorecard.ts';
 export type { ShardResults } from './engine/runs/shard.ts';
+export { exploreSuite, type SuiteOptions } from './engine/suite/explore-suite.ts';
 export type { NearMiss } from './explore/runs/near-misses.ts';
 export type { HitRate } from './explore/shrink/shrink-by-repetition.ts';
 export { BadInput, type BadInputCode } from './harness/diagnostics/bad-input.ts';
@@ -70,6 +71,7 @@ export { SpecError, type TestSpec } from './harness/spec/spec.ts';
 export type { Nemesis, Workload } from './harness/spec/test-parts.ts';
 export type { StatementError, StatementResult } from './harness/statements/decoded-request.ts';
 export type { Verb } from './harness/statements/footprint.ts';
+export type { SuiteResults, TestResult } from './harness/suite/results.ts';
 export type {
   ClientSetting,
   ContainerPlan,

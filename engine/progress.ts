@@ -5,6 +5,7 @@ import type { Progress } from '../explore/runs/progress.ts';
 import type { RaceCounts, RaceFinding } from '../harness/races/results.ts';
 import type { Results } from '../harness/results/results.ts';
 import { SpecError, type TestSpec } from '../harness/spec/spec.ts';
+import type { SuiteProgress } from '../harness/suite/results.ts';
 import type { ScorecardRow } from '../reports/html/scorecard.ts';
 import type { ProgressSnapshot } from '../reports/terminal/progress.ts';
 import type { SearchSnapshot } from '../reports/terminal/search-progress.ts';
@@ -69,6 +70,8 @@ export type ProgressEvent =
   | { readonly type: 'races'; readonly counts: RaceCounts; readonly remainingMs?: number | undefined }
   /** A race has been confirmed. In the results it may have further places, or a wider finding may have replaced it. */
   | { readonly type: 'race'; readonly finding: RaceFinding }
+  /** The state of the search of a suite, about four times a second. */
+  | { readonly type: 'suite'; readonly progress: SuiteProgress }
   /** A history is being read. The first such event for a file has 0 bytes. */
   | { readonly type: 'reading'; readonly file: string; readonly bytes: number }
   /** A history is being checked. `share` is the part that is done, from 0 to 1, if the checker knows it. */
@@ -114,7 +117,7 @@ export function splitControls<Input extends Controls>(input: Input): readonly [S
       return onProgress?.(event);
     } catch (error) {
       // These events come from timers and cleanup code, where an exception would end the process or leave containers.
-      if (!['load', 'search', 'races', 'runtime'].includes(event.type)) throw error;
+      if (!['load', 'search', 'races', 'suite', 'runtime'].includes(event.type)) throw error;
       return process.emitWarning(`onProgress threw ${String(error)}`, 'FtestWarning');
     }
   };

@@ -146,12 +146,19 @@ export class Exploration {
   }
 
   #jobOf({ candidate }: Turn): Job {
-    const { runs = 1, situation, isHeavy } = candidate;
+    const { runs = 1, situation, isHeavy, takesCensus } = candidate;
     const before = this.#planned.runs;
     const spec = candidate.withStart?.(candidate.spec, before) ?? candidate.spec;
     this.#planned.jobs++;
     this.#planned.runs += runs;
-    const job = { spec, runs, before, ...(situation && { situation }), ...(isHeavy && { isHeavy }) };
+    const job = {
+      spec,
+      runs,
+      before,
+      ...(situation && { situation }),
+      ...(isHeavy && { isHeavy }),
+      ...(takesCensus && { takesCensus }),
+    };
     return this.#programs?.context.starts.plan(job, candidate.skipsSites) ?? job;
   }
 

@@ -134,7 +134,8 @@ export type Fault =
   /**
    * Arms a failpoint on each node, even if it is down. After `skip` matching system calls, the thread that makes the next one
    * waits for `timeMs` before the call takes effect. `call` is the start of the call's name, such as `fsync /data/wal` or
-   * `send to n2`, or `*` for the file operations that are I/O sites.
+   * `send to n2`, or `*` for the file operations that are I/O sites. After the word `code`, it is the start of the name of a place in
+   * a native program, such as a function.
    */
   | {
       readonly f: 'stall';
@@ -483,7 +484,7 @@ const faultTable: { readonly [Name in DisruptionName]: FaultDescriptor<keyof Fau
     family: 'slowdown',
     coveredBy: ['pause'],
     syntax: [nodes, amount('timeMs', 'ms', 'for'), skip, call],
-    effect: 'stalls one thread before a system call',
+    effect: 'stalls one thread before a system call, or at a place in its code',
   },
   'fail-call': {
     ...diskError,

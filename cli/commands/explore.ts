@@ -28,6 +28,8 @@ import { inTerminal } from '../terminal/session.ts';
 import { isInteractive, terminal } from '../terminal/terminal.ts';
 
 export async function exploreCommand(args: readonly string[], options: GivenOptions<'explore'>): Promise<ExitCode> {
+  const { suite } = options;
+  if (suite !== undefined) return (await import('./explore-suite.ts')).exploreSuiteCommand(args, { ...options, suite });
   if (options.bin === undefined) await refuseExtraWords(args, options);
   const transcript = new Transcript(options.json);
   const display = new LiveDisplay<SearchSnapshot>();

@@ -5,9 +5,10 @@ import { join } from 'node:path';
 import type { Options } from '../../engine/options/table.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { isStoredSearch, readRun } from '../../reports/store/recorded-run.ts';
+import { isStoredSearch, isStoredSuite, readRun } from '../../reports/store/recorded-run.ts';
 import { StoredRuns } from '../../reports/store/stored-runs.ts';
 import { readSearch } from '../../reports/store/stored-search.ts';
+import { readSuiteSearch } from '../../reports/store/stored-suite.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { showPage } from '../terminal/show-page.ts';
 
@@ -16,7 +17,8 @@ export async function openCommand(run: string | undefined, { store }: Options<'o
   if (runFolder === undefined) {
     throw BadInput.notARun(`${store} contains no runs: pass a run's folder, or select another store with --store`);
   }
-  const { path } = isStoredSearch(runFolder) ? readSearch(runFolder) : readRun(runFolder);
+  const read = isStoredSuite(runFolder) ? readSuiteSearch : isStoredSearch(runFolder) ? readSearch : readRun;
+  const { path } = read(runFolder);
   const report = join(path, 'index.html');
   if (!existsSync(report)) {
     throw BadInput.fileAccess(`${runFolder} has no index.html: create it with ${asTyped(`ftest report ${runFolder}`)}`);

@@ -11,6 +11,7 @@ import type { ClusterExplanation } from '../../reports/cluster/cluster-facts.ts'
 import { describeCluster } from '../../reports/cluster/cluster-text.ts';
 import { sentencesOf } from '../../reports/explain/headline.ts';
 import { renderRace } from '../../reports/races/races-terminal.ts';
+import { describeFailedRun } from '../../reports/suite/suite-terminal.ts';
 import { type ExitCode, exitCodeOf, exitCodes } from '../exit.ts';
 import { withoutWorkflowCommands } from '../terminal/annotations.ts';
 import { reportToGithub } from '../terminal/github.ts';
@@ -125,10 +126,11 @@ const describeFiles = ({ files = 0, sha256 = '' } = {}): string =>
 function describeSchedule(finding: ReplayedSchedule): string {
   const { file } = finding;
   if ('error' in finding) return displayText(`${file}: refused: ${finding.error}`);
-  const { valid, runs, hits, violation, reproduce, reason, race } = finding;
+  const { valid, runs, hits, violation, reproduce, reason, race, failure } = finding;
   if (reason !== undefined) {
     const outcome = `${file}: ${reason}`.split('\n').map(displayText).join('\n  ');
-    return withoutWorkflowCommands(race === undefined ? outcome : `${outcome}\n${renderRace(race, plainTerminal)}`);
+    const details = race ? renderRace(race, plainTerminal) : failure && describeFailedRun(failure);
+    return withoutWorkflowCommands(details ? `${outcome}\n${details}` : outcome);
   }
   if (violation !== null) {
     const rate = hits === undefined ? '' : ` in ${hits} of ${plural(runs, 'run')}`;

@@ -81,6 +81,7 @@ export const commandTable: Readonly<Record<CommandName, CommandDefinition>> = {
       ['ftest explore my-app --for 10m', "search for faults that break your application's scenario"],
       ['ftest explore etcd --runtime sim --program-dir DIR', 'search a release of a server'],
       ['ftest explore raft --bug stale-read', 'watch the search find a known bug'],
+      ["ftest explore --suite 'cargo test'", 'find the flaky tests of a project, and their causes'],
       ['ftest explore --bin node.js --workload broadcast', 'search a Maelstrom program'],
     ],
   },
@@ -93,9 +94,12 @@ export const commandTable: Readonly<Record<CommandName, CommandDefinition>> = {
   replay: {
     summary: 'repeat a stored run or saved schedules',
     description:
-      'Repeats a stored simulator run and compares the two histories line by line. For schedule files, it reports which violations still occur. If a violation no longer occurs, it tries 100 other seeds. A real run or its schedule is repeated with the same faults, which gives a hit rate. For a finding of races, it tests every order of that pair of requests again.',
+      'Repeats a stored simulator run and compares the two histories line by line. For schedule files, it reports which violations still occur. If a violation no longer occurs, it tries 100 other seeds. A real run or its schedule is repeated with the same faults, which gives a hit rate. For a finding of races, it tests every order of that pair of requests again. For a finding of a suite, it repeats the run, and then searches around the same places.',
     arguments: [
-      ['<run>', "a run's folder such as store/latest, a schedule file, a finding of races, or a folder of such files"],
+      [
+        '<run>',
+        "a run's folder such as store/latest, a schedule file, a finding of races or of a suite, or a folder of such files",
+      ],
     ],
   },
   check: {

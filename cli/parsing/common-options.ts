@@ -46,6 +46,7 @@ export const commonOptions: { readonly [Command in CommandName]?: CommonOptions<
     config,
     workload,
     test,
+    suite: "find flaky tests, as in --suite 'go test ./...'",
     audit: 'a file of SQL queries that must return no rows',
     forMs: 'how long to search, such as 90 or 5m',
     nemesis: 'inject only these faults (default: varied)',

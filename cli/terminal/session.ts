@@ -7,7 +7,7 @@ import { onInterrupt } from './interrupt.ts';
 import { printProgress } from './output.ts';
 
 /**
- * Calls `work` with its controls. From the `start` event on, the first Ctrl-C prints `stopping` and aborts the signal.
+ * Calls `work` with its controls. From the first `start` or `suite` event on, the first Ctrl-C prints `stopping` and aborts the signal.
  * Before that, Ctrl-C ends the process, so that a config file that never finishes loading can be interrupted.
  * `prepare` runs just before that change, and `onEvent` after it.
  */
@@ -22,8 +22,8 @@ export async function inTerminal<Result>(
   const onProgress = async (event: ProgressEvent): Promise<void> => {
     if (event.type === 'warning') printProgress(`warning: ${event.message}`);
     if (event.type === 'notice') printProgress(event.message);
-    if (event.type === 'start' && interrupt === undefined) {
-      await prepare?.(event);
+    if ((event.type === 'start' || event.type === 'suite') && interrupt === undefined) {
+      if (event.type === 'start') await prepare?.(event);
       process.prependListener('exit', failOnEarlyExit);
       interrupt = onInterrupt(() => printProgress(stopMessage));
       interrupt.signal.addEventListener('abort', () => controller.abort());

@@ -20,6 +20,7 @@ const printedTypes = [
   'RunsResults',
   'ShardResults',
   'ExploreResults',
+  'SuiteResults',
   'RaceResults',
   'ShrinkResults',
   'ReplayResults',

@@ -48,6 +48,7 @@ const bundles = [
     'engine/explore/explore-worker.ts',
     'engine/explore/real-worker.ts',
     'engine/simulator/worker.ts',
+    'engine/suite/suite-worker.ts',
     'history-check/worker.ts',
     'index.ts',
     'arbitraries/index.ts',

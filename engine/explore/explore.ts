@@ -4,6 +4,7 @@ import { Exploration } from '../../explore/exploration.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { withBothNames } from '../../harness/spec/former-names.ts';
+import { SpecError } from '../../harness/spec/spec.ts';
 import { receiveBroadcasts } from '../../harness/support/broadcast.ts';
 import { testsCluster } from '../../harness/systems/target-kind.ts';
 import type { Body } from '../../node-contract/message.ts';
@@ -52,6 +53,10 @@ const snapshotEveryMs = 250;
 export async function explore<State, Config, B extends Body, D extends Description>(
   input: ExploreOptions<State, Config, B, D> | ProgramExploreOptions,
 ): Promise<ExploreResults> {
+  if ((input as LibraryOptions<'explore'>)?.suite !== undefined)
+    throw SpecError.conflict('a suite has other results than a target: call exploreSuite');
+  if ((input as LibraryOptions<'explore'>)?.maxDelayMs !== undefined)
+    throw SpecError.conflict('--max-delay applies only to --suite: remove it');
   let corpus: StoredCorpus | undefined;
   return withRestarts(...splitControls(input), async (session, fields) => {
     const asGiven = await prepareTest('explore', fields);

@@ -11,14 +11,18 @@ import type { Results } from '../../harness/results/results.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import type { TestOutcome } from '../../harness/suite/test-run.ts';
 import type { WorkerReply } from '../../harness/support/worker-pool.ts';
 import { optionsOf } from '../options/table.ts';
+import type { BuiltSuite } from '../suite/built-suite.ts';
+import { type QueuedTest, refusalOfTest } from '../suite/queued-tests.ts';
 import { build, version } from '../version.ts';
 
-/** The kinds of work: `runs` are complete runs, and `jobs` are parts of a search. */
+/** The kinds of work: `runs` are complete runs, `jobs` are parts of a search, and `tests` are runs of a suite's tests. */
 export interface Tasks {
   readonly runs: { readonly request: TestSpec; readonly answer: Results };
   readonly jobs: { readonly request: Job; readonly answer: JobReport };
+  readonly tests: { readonly request: QueuedTest; readonly answer: TestOutcome };
 }
 export type TaskName = keyof Tasks;
 
@@ -52,13 +56,16 @@ export function blockOf<Task extends TaskName>(
   requests: readonly Tasks[Task]['request'][],
   coordinator: string,
 ): Block<Task> {
-  const specs = requests.map((request): TestSpec => ('spec' in request ? request.spec : request));
+  const specs = requests.flatMap((request): TestSpec | [] =>
+    'run' in request ? [] : 'spec' in request ? request.spec : request,
+  );
   const usesConfig = specs.some(({ config }) => config !== undefined);
   const hasProgramDir = specs.some((spec) => specOptions(spec).programDir !== undefined);
   return { ftest: version, build, coordinator, task, usesConfig, hasProgramDir, requests: requests.map(withoutPath) };
 }
 
-function withoutPath<WorkerRequest extends TestSpec | Job>(request: WorkerRequest): WorkerRequest {
+function withoutPath<WorkerRequest extends TestSpec | Job | QueuedTest>(request: WorkerRequest): WorkerRequest {
+  if ('run' in request) return request;
   if ('spec' in request) return { ...request, spec: withoutPath(request.spec) };
   const { config, ...spec } = request as TestSpec;
   return withOptions(spec, { programDir: undefined, test: hashOf(commandOf(spec)) }) as WorkerRequest;
@@ -108,6 +115,7 @@ export function refusalOf(
   { targets }: Registry,
   paths: WorkerPaths,
   runtime?: string,
+  suite?: BuiltSuite,
 ): string | undefined {
   const { ftest, task, usesConfig, requests } = block;
   if (ftest !== version) {
@@ -116,13 +124,18 @@ export function refusalOf(
   if (build !== undefined && block.build !== undefined && block.build !== build) {
     return `a worker runs build ${build} of ftest ${version}, but the coordinator runs build ${block.build}: install the same build everywhere`;
   }
-  if ((task !== 'runs' && task !== 'jobs') || !Array.isArray(requests))
+  if (!['runs', 'jobs', 'tests'].includes(task) || !Array.isArray(requests))
     return `a worker received the unknown task ${String(task)}`;
   if (block.hasProgramDir && paths.programDir === undefined)
     return 'the test uses --program-dir, but a worker has none: start it with --program-dir and the same release';
   if (usesConfig && paths.config === undefined)
     return 'the test uses a config file, but a worker has none: start it with --config';
   for (const request of requests) {
+    if ('run' in request) {
+      const reason = refusalOfTest(request, suite);
+      if (reason !== undefined) return reason;
+      continue;
+    }
     const spec = 'spec' in request ? request.spec : request;
     if (!targets.has(spec?.target)) {
       return `a worker does not know the target ${String(spec?.target)}: start it with the --config file that defines it`;

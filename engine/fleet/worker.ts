@@ -11,6 +11,7 @@ import { startWorkers, type Workers } from '../explore/shrink-finding.ts';
 import type { Options } from '../options/table.ts';
 import { createRegistry } from '../registry.ts';
 import { type RunPool, startRunPool } from '../runs/run-pool.ts';
+import type { BuiltSuite } from '../suite/built-suite.ts';
 import { version } from '../version.ts';
 import { type Block, pack, refusalOf, type TaskName, type Tasks, type WorkerPaths, withPaths } from './block.ts';
 import { connectRedis, queueName } from './redis.ts';
@@ -34,6 +35,21 @@ export async function work(
   signal: AbortSignal,
   report: (message: string) => void,
 ): Promise<void> {
+  const { suite: command, workers } = options;
+  if (command === undefined) return takeBlocks(url, options, signal, report);
+  const { withBuiltSuite } = await import('../suite/built-suite.ts');
+  return withBuiltSuite({ command, workers, signal, announce: report }, (suite) =>
+    takeBlocks(url, options, signal, report, suite),
+  );
+}
+
+async function takeBlocks(
+  url: string,
+  options: Options<'worker'>,
+  signal: AbortSignal,
+  report: (message: string) => void,
+  suite?: BuiltSuite,
+): Promise<void> {
   const config = await findConfig(options.config);
   const registry = createRegistry({ custom: config ?? {} });
   const width = options.workers ?? availableParallelism();
@@ -43,6 +59,7 @@ export async function work(
     { config: config?.path, programDir: options.programDir, test: options.test },
     width,
     options.runtime,
+    suite,
   );
   let done = 0;
   const worker = new bull.Worker<Block, string>(queueName, async ({ data }) => runner.run(data), {
@@ -81,7 +98,13 @@ export async function work(
 }
 
 /** Runs blocks on worker threads, so that the main thread stays free to renew their locks. */
-function createBlockRunner(registry: Registry, paths: WorkerPaths, width: number, runtime: string | undefined) {
+function createBlockRunner(
+  registry: Registry,
+  paths: WorkerPaths,
+  width: number,
+  runtime: string | undefined,
+  suite: BuiltSuite | undefined,
+) {
   let runs: RunPool | undefined;
   let jobs: Workers | undefined;
   const real = new RealRuns(width);
@@ -89,9 +112,10 @@ function createBlockRunner(registry: Registry, paths: WorkerPaths, width: number
 
   async function answer(request: Tasks[TaskName]['request'], block: Block): Promise<WorkerReply<unknown>> {
     const isTrial = 'trial' in request;
-    const limitMs = isTrial ? trialMsMax : requestMsMax;
+    const limitMs = isTrial || 'run' in request ? trialMsMax : requestMsMax;
     const timeout = AbortSignal.timeout(limitMs);
     try {
+      if ('run' in request) return { answer: await suite!.run(request.run, timeout) };
       if ('spec' in request) {
         const job = { ...request, spec: withPaths(request.spec, block, paths) };
         // Every phase of a run in real time has its own time limit.
@@ -115,7 +139,7 @@ function createBlockRunner(registry: Registry, paths: WorkerPaths, width: number
   return {
     /** Runs a block and returns its packed results. Throws if the block must be rejected. */
     async run(block: Block): Promise<string> {
-      const refusal = refusalOf(block, registry, paths, runtime);
+      const refusal = refusalOf(block, registry, paths, runtime, suite);
       if (refusal !== undefined) throw new Error(refusal);
       const replies: WorkerReply<unknown>[] = [];
       for (const request of block.requests) replies.push(await answer(request, block));

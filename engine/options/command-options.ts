@@ -49,6 +49,24 @@ export const commandOptions = {
       replay: { help: "the suite's command, if the finding was harvested; the stored command is never run" },
     },
   },
+  suite: {
+    flags: '--suite <command>',
+    type: types.text,
+    group: 'Target',
+    help: "explore the order of threads in the tests that this command runs, such as 'go test ./...' or 'cargo test'",
+    commands: ['explore', 'replay', 'worker'],
+    variants: {
+      replay: { help: "the suite's command, if the finding is that of a test; the stored command is never run" },
+      worker: { help: 'build this suite, and accept the runs of a search that has the same one' },
+    },
+  },
+  maxDelayMs: {
+    flags: '--max-delay <s>',
+    type: types.duration(60),
+    group: 'Search',
+    help: 'with --suite, the longest time for which the stalls of one run may last together (default: 32ms)',
+    commands: ['explore'],
+  },
   har: {
     flags: '--har <file>',
     type: types.text,
@@ -118,7 +136,7 @@ export const commandOptions = {
     variants: {
       replay: {
         type: types.integer('runs', 1, 10_000),
-        help: 'how often to repeat a test that runs in real time (default: 5)',
+        help: "how often to repeat a test that runs in real time (default: 5), or a suite's test whose stored run passes (default: 100)",
       },
       scorecard: {
         type: types.integer('seeds', 1, 100_000),
@@ -161,7 +179,7 @@ export const commandOptions = {
     flags: '--rounds <n>',
     type: types.integer('rounds', 1, 1e9),
     group: 'Search',
-    help: 'search for this many rounds instead of a fixed time, which makes the result reproducible in the simulator',
+    help: 'search for this many rounds instead of a fixed time, which makes the result reproducible in the simulator; a round of --suite has one run of each test',
     commands: ['explore'],
   },
   stages: {

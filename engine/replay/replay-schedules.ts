@@ -10,6 +10,7 @@ import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { RaceFinding } from '../../harness/races/results.ts';
 import { reproduceCommand } from '../../harness/results/results.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import type { ReplayedFailure } from '../../harness/suite/results.ts';
 import { describeMissingVariables } from '../../harness/systems/stack.ts';
 import type { ClusterExplanation } from '../../reports/cluster/cluster-facts.ts';
 import type { Session } from '../progress.ts';
@@ -32,10 +33,12 @@ interface ReplayedFinding {
   readonly explanation?: ClusterExplanation;
   /** The command that reproduces the violation, or the original run if it did not recur. */
   readonly reproduce: string;
-  /** The outcome in words. Present only for a finding of `races`. */
+  /** The outcome in words. Present only for a finding of `races` or of a suite. */
   readonly reason?: string;
   /** The finding that its pair of requests has now, if any. */
   readonly race?: RaceFinding;
+  /** The run in which a suite's test has failed again, if any. */
+  readonly failure?: ReplayedFailure;
 }
 
 /** A schedule that cannot be run, for example because one of its options no longer exists. */
@@ -71,7 +74,7 @@ export async function replaySchedules(
   runs: number | undefined,
   session: Session,
 ): Promise<ReplayedSchedules> {
-  const workers = startRunPool(availableParallelism());
+  const workers = startRunPool(files.every((file) => 'replay' in file) ? 0 : availableParallelism());
   const findings: ReplayedSchedule[] = [];
   try {
     for (const file of files) {

@@ -23,7 +23,7 @@ import { readHistory } from '../../history/read.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import { type ClusterExplanation, clusterExplanationOf } from '../../reports/cluster/cluster-facts.ts';
-import { isStoredSearch, type RecordedRun, readInputs } from '../../reports/store/recorded-run.ts';
+import { isStoredSearch, isStoredSuite, type RecordedRun, readInputs } from '../../reports/store/recorded-run.ts';
 import { changedInputsOf } from '../../runtime/sim/hosting/run-inputs.ts';
 import { readOptions } from '../options/read-options.ts';
 import type { GivenOptions } from '../options/table.ts';
@@ -35,8 +35,10 @@ import { scheduledTestOf } from '../runs/run-schedule.ts';
 import { withRestartsOfSpec } from '../simulator/restarts.ts';
 import { openRun, requiredPath, type StoredRunInput, type Subject, withGivenCommand } from '../spec/parts.ts';
 import { imageDigestsIn } from '../spec/test-images.ts';
+import { isSuiteFindingFile } from '../suite/finding-file.ts';
+import type { ReplayFailure } from '../suite/replay-failures.ts';
 import { build, version } from '../version.ts';
-import { prepareSchedule, type ReplayedSchedules, replaySchedules } from './replay-schedules.ts';
+import { prepareSchedule, type Replayable, type ReplayedSchedules, replaySchedules } from './replay-schedules.ts';
 
 /** The first line that differs. A side is null if its history has already ended. */
 export interface Difference {
@@ -78,11 +80,11 @@ export interface ReplayResults {
   readonly servers?: { readonly recorded: readonly string[]; readonly replaying: readonly string[] };
 }
 
-/** The options of `ftest replay`. `run` may also be a schedule file, a finding of `races`, or a folder of them. */
+/** The options of `ftest replay`. `run` may also be a schedule file, a finding of `races` or of a suite, or a folder of them. */
 export interface ReplayOptions<State, Config, B extends Body, D extends Description>
   extends StoredRunInput<State, Config, B, D>,
     Controls {
-  /** How often to repeat a test that runs in real time. Default: 5. */
+  /** How often to repeat a test that runs in real time (default: 5), or a suite's test whose stored run passes (default: 100). */
   readonly runs?: number | undefined;
   /** The client command, if the test has one. The stored command is never run. */
   readonly client?: string | undefined;
@@ -90,6 +92,8 @@ export interface ReplayOptions<State, Config, B extends Body, D extends Descript
   readonly test?: string | undefined;
   /** The suite's command, if the finding was harvested. The stored command is never run. */
   readonly harvest?: string | undefined;
+  /** The suite's command, if the finding is that of one of its tests. The stored command is never run. */
+  readonly suite?: string | undefined;
   /** The runtime for findings of `races`. `process` confirms them with real processes, and `docker` with containers. */
   readonly runtime?: RuntimeName | undefined;
   /** The time limit for each finding of `races`. Default: ten minutes. */
@@ -118,10 +122,17 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   const { config, runs, programDir, inspect, stopAtMs, port } = options;
   const parts = { target, workload, nemesis };
   const schedules = existsSync(requiredPath(path)) ? filesBelow(path, /\.ya?ml$/) : [];
-  if (schedules.length === 0 && isStoredSearch(path))
-    throw BadInput.notARun(`${path} is a search for races without findings, so there is nothing to replay`);
+  if (schedules.length === 0 && (isStoredSearch(path) || isStoredSuite(path))) {
+    const kind = isStoredSearch(path) ? 'a search for races' : 'a search of a suite';
+    throw BadInput.notARun(`${path} is ${kind} without findings, so there is nothing to replay`);
+  }
   const raceFiles = schedules.filter(isFindingFile);
+  const suiteFiles = schedules.filter(isSuiteFindingFile);
   checkOptionsApply(options, raceFiles.length, schedules.length);
+  if (options.suite !== undefined && suiteFiles.length === 0)
+    throw BadInput.conflict('--suite applies only to findings of a suite: remove it');
+  if (programDir !== undefined && suiteFiles.length > 0)
+    throw BadInput.conflict('--program-dir does not apply to findings of a suite: remove it');
   if (!inspect && (stopAtMs ?? port) !== undefined) throw BadInput.invalidValue('--stop-at and --port need --inspect');
   if (inspect && schedules.length > 0) throw notInspectable(path);
   if (inspect && programDir !== undefined)
@@ -129,12 +140,20 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   debugging.isOn = inspect === true;
   const withCommand = (subject: Subject): Subject => ({ ...subject, spec: withGivenCommand(subject.spec, options) });
   if (schedules.length > 0) {
-    const files = schedules.map((file) =>
-      raceFiles.includes(file)
+    const replayableOf = (file: string, replayFailure?: ReplayFailure): Replayable => {
+      if (suiteFiles.includes(file)) return { file, replay: () => replayFailure!(file) };
+      return raceFiles.includes(file)
         ? { file, replay: async () => (await import('./replay-race.ts')).replayRace(file, options, parts, session) }
-        : { file, prepare: () => prepareSchedule(file, config, parts, programDir).then(withCommand) },
-    );
-    return replaySchedules(files, runs, session);
+        : { file, prepare: () => prepareSchedule(file, config, parts, programDir).then(withCommand) };
+    };
+    const replayAll = (replayFailure?: ReplayFailure): Promise<ReplayedSchedules> =>
+      replaySchedules(
+        schedules.map((file) => replayableOf(file, replayFailure)),
+        runs,
+        session,
+      );
+    if (suiteFiles.length === 0) return replayAll();
+    return (await import('../suite/replay-failures.ts')).withSuiteReplays(suiteFiles, options, session, replayAll);
   }
   const { run, ...subject } = await openRun(path, config, parts, checkReplayable);
   const isSimulated = capabilitiesOf(run.spec.runtime).deterministic;

@@ -9,10 +9,12 @@ import { renderJunit } from '../../reports/ci/junit.ts';
 import { withHeadline } from '../../reports/explain/headline.ts';
 import { readNodeLogs } from '../../reports/html/node-logs.ts';
 import { renderRacesJunit } from '../../reports/races/races-junit.ts';
-import { isStoredSearch, readRun } from '../../reports/store/recorded-run.ts';
+import { isStoredSearch, isStoredSuite, readRun } from '../../reports/store/recorded-run.ts';
 import { rewriteReports } from '../../reports/store/store.ts';
 import { readSearch } from '../../reports/store/stored-search.ts';
 import { loadSteps } from '../../reports/store/stored-steps.ts';
+import { readSuiteSearch } from '../../reports/store/stored-suite.ts';
+import { renderSuiteJunit } from '../../reports/suite/suite-junit.ts';
 import { readOptions } from '../options/read-options.ts';
 import { type Controls, splitControls } from '../progress.ts';
 import { requiredPath } from '../spec/parts.ts';
@@ -36,6 +38,7 @@ export async function report(input: ReportOptions): Promise<ReportResults> {
   const [{ emit, signal }, { run: path, ...fields }] = splitControls(input);
   const { source = true } = readOptions('report', fields, ['run']);
   if (isStoredSearch(requiredPath(path))) return reportSearch(path, source);
+  if (isStoredSuite(path)) return reportSuite(path);
   const run = readRun(path);
   const { results: stored, spec, historyPath, messages } = run;
   if (stored === undefined) {
@@ -61,6 +64,15 @@ async function reportSearch(path: string, source: boolean): Promise<ReportResult
   const { renderRacesPage } = await import('../../reports/races/races-page.ts');
   return {
     report: rewriteReports(search, { html: renderRacesPage(search), junit: renderRacesJunit(search.results) }),
+    junit: join(search.path, 'junit.xml'),
+  };
+}
+
+async function reportSuite(path: string): Promise<ReportResults> {
+  const search = readSuiteSearch(path);
+  const { renderSuitePage } = await import('../../reports/suite/suite-page.ts');
+  return {
+    report: rewriteReports(search, { html: renderSuitePage(search), junit: renderSuiteJunit(search.results) }),
     junit: join(search.path, 'junit.xml'),
   };
 }

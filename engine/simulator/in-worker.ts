@@ -156,6 +156,7 @@ function lastReplyOf({ worker, progress }: Simulator, session: Session): Promise
       start: { startsWithout, tracesStart },
       recordsInputs: journal.inputs !== undefined,
       recordsSites: journal.visited !== undefined,
+      takesCensus: journal.census !== undefined,
     });
     if (signal?.aborted) interrupt();
     if (discardSignal?.aborted) onDiscard();

@@ -18,6 +18,7 @@ export type Request =
       readonly explains: boolean;
       readonly recordsInputs: boolean;
       readonly recordsSites: boolean;
+      readonly takesCensus: boolean;
       readonly start: Pick<Session, 'startsWithout' | 'tracesStart'>;
     }
   | 'interrupt';

@@ -38,6 +38,7 @@ async function execute({
   functions,
   explains,
   recordsSites,
+  takesCensus,
   recordsInputs,
   start,
 }: Exclude<Request, string>): Promise<Execution> {
@@ -51,17 +52,18 @@ async function execute({
     announce: (notice) => void entries.push({ notice }),
     flush() {},
     messagesFromMs,
-    // The steps, the sites, and the inputs are sent with the execution.
+    // The steps, the sites, the census, and the inputs are sent with the execution.
     programSteps: explains ? () => {} : undefined,
     inputs: recordsInputs ? () => {} : undefined,
     visited: recordsSites ? () => {} : undefined,
+    census: takesCensus ? () => {} : undefined,
   };
   const { messages: log, ...execution } = await executePrograms(
     { test, journal, signal, ...start, begin: (view) => interpret(test, view, journal) },
     {
       ftest: spec.config === undefined ? undefined : await publicModule(),
       imageFolder,
-      breakpoints: functions && functionTrackerOf(functions.searchId),
+      functionTracker: functions && functionTrackerOf(functions.searchId),
       announce: (announced) => void entries.push({ announced }),
       progressed({ machine }) {
         progress[progressSlots.count] = (progress[progressSlots.count] as number) + 1;

@@ -10,6 +10,7 @@ import { entriesOf } from '../space/site-schedules.ts';
 import { dropOldest } from './drop-oldest.ts';
 import type { Candidate, Entry } from './entry.ts';
 import { Observations, type ObservationsState } from './observations.ts';
+import { PlaceCatalog, type PlaceCatalogState } from './place-catalog.ts';
 import { type CatalogState, SiteCatalog } from './site-catalog.ts';
 
 /** An I/O site that a search has seen. */
@@ -29,6 +30,8 @@ export interface CorpusSettings {
 /** The rest of a saved corpus. */
 export interface CorpusCoverage extends Pick<Corpus, 'features' | 'activeNodes' | 'opNames' | 'sites' | 'jobs'> {
   readonly catalog: CatalogState;
+  /** Absent in the corpus of an earlier version. */
+  readonly places?: PlaceCatalogState;
   readonly observations: ObservationsState;
 }
 
@@ -58,6 +61,7 @@ export class Corpus {
   /** The latest runs with new features whose settings may be mixed into others. */
   readonly settings: TestSpec[] = [];
   readonly catalog = new SiteCatalog();
+  readonly places = new PlaceCatalog();
   readonly observations = new Observations();
   readonly inconclusive = new InconclusiveSettings();
   /** The nodes that have visited an I/O site, or have received a request. */
@@ -99,6 +103,7 @@ export class Corpus {
     this.inconclusive.add(spec, report.runs, report.unknown);
     this.#addSites(report);
     this.catalog.add(spec, report);
+    this.places.add(spec, report);
     this.observations.record(report);
     return { spec, report, newFeatures, fired: aim && hasFiredAt(aim.site, spec, report) ? aim : undefined };
   }
@@ -126,15 +131,34 @@ export class Corpus {
 
   saveCoverage(): CorpusCoverage {
     const { features, activeNodes, opNames, sites, jobs, catalog, observations } = this;
-    return { features, activeNodes, opNames, sites, jobs, catalog: catalog.save(), observations: observations.save() };
+    return {
+      features,
+      activeNodes,
+      opNames,
+      sites,
+      jobs,
+      catalog: catalog.save(),
+      places: this.places.state,
+      observations: observations.save(),
+    };
   }
 
-  restoreCoverage({ features, activeNodes, opNames, sites, jobs, catalog, observations }: CorpusCoverage): void {
+  restoreCoverage({
+    features,
+    activeNodes,
+    opNames,
+    sites,
+    jobs,
+    catalog,
+    places,
+    observations,
+  }: CorpusCoverage): void {
     for (const feature of features) this.features.add(feature);
     for (const node of activeNodes) this.activeNodes.add(node);
     for (const [workload, names] of opNames) this.opNames.set(workload, names);
     for (const { site, faults } of sites) this.#siteFaults.set(site, new Set(faults));
     this.catalog.restore(catalog);
+    if (places !== undefined) this.places.state = places;
     this.observations.restore(observations);
     this.#jobs = jobs;
     this.#featuresBeforeRound = features.size;

@@ -5,7 +5,7 @@ import type { Job, JobReport } from '../runs/job.ts';
 import type { FiredFault } from './cause-windows.ts';
 
 /** A run that a strategy proposes. */
-export interface Candidate extends Pick<Job, 'spec' | 'situation' | 'isHeavy'> {
+export interface Candidate extends Pick<Job, 'spec' | 'situation' | 'isHeavy' | 'takesCensus'> {
   /** The number of runs with consecutive seeds. Default: 1. */
   readonly runs?: number;
   /** Whether later runs may take some of its settings. */

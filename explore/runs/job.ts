@@ -4,6 +4,7 @@ import { type Verdict, worst } from '../../checkers/checker.ts';
 import type { StatsVerdict } from '../../checkers/properties/stats.ts';
 import { isNodeFailure, ProgramNotStarted } from '../../harness/diagnostics/failures.ts';
 import type { ClusterBehaviour } from '../../harness/recording/cluster-behaviour.ts';
+import type { PlaceCensus } from '../../harness/recording/code-places.ts';
 import type { IoSite } from '../../harness/recording/io-sites.ts';
 import { type Activity, addActivity } from '../../harness/results/activity.ts';
 import { type ErrorWithoutFault, kindOfError } from '../../harness/results/errors-without-faults.ts';
@@ -43,6 +44,8 @@ export interface Job {
   readonly wanted?: Violation;
   /** Whether the report lists the I/O sites that the run visited. */
   readonly recordsSites?: boolean;
+  /** Whether the report lists the places that the run reached in native code. */
+  readonly takesCensus?: boolean;
   /** Whether the report lists the real files that simulated programs used. */
   readonly recordsInputs?: boolean;
   /** The name of the situation that the run's schedule leads to. The findings get it too. */
@@ -122,6 +125,7 @@ export interface JobReport extends Counts, Partial<FaultLog>, Pick<Progress, 'fa
   readonly lines: LineCoverage;
   readonly executables?: readonly ExecutableReport[];
   readonly sites?: readonly IoSite[];
+  readonly census?: PlaceCensus;
   readonly inputs?: readonly RunInput[];
   readonly behaviour?: ClusterBehaviour;
   /** The kinds of op in the last complete run. Present together with `sites`. */
@@ -195,6 +199,10 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
   const used = (all: readonly RunInput[]): void => {
     inputs = all;
   };
+  let census: PlaceCensus | undefined;
+  const reached = (places: PlaceCensus): void => {
+    census = places;
+  };
   let faultLog = emptyFaultLog();
   const covered = (lines: LineCoverage): void => tally.lines.add(lines);
   const executables: ExecutableReport[] = [];
@@ -218,6 +226,7 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
       functions,
       ...lines,
       ...(job.recordsSites && { visited }),
+      ...(job.takesCensus && { census: reached }),
       ...(job.recordsInputs && { inputs: used }),
     });
   };
@@ -268,6 +277,7 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     ...(behaviour && { behaviour, recoveryMs }),
     ...(serviceDelay && { serviceDelayMs: serviceDelay.ms(sums.unknown > 0), latencyMs: serviceDelay.latencyMs }),
     ...(inputs && { inputs }),
+    ...(census && { census }),
     ...(executables.length > 0 && { executables }),
     ...(suspect && { suspect }),
     ...(sightings.length > 0 && { sightings }),

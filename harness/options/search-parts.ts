@@ -4,6 +4,7 @@ export const searchParts = [
   'situations',
   'episodes',
   'walks',
+  'code-stalls',
   'novel-runs',
   'subsets',
   'checks',

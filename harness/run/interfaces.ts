@@ -7,6 +7,7 @@ import type { Value } from '../../history/value.ts';
 import type { NodeNotReady } from '../diagnostics/failures.ts';
 import type { ClusterView } from '../generators/generator.ts';
 import type { ClusterBehaviour } from '../recording/cluster-behaviour.ts';
+import type { PlaceCensus } from '../recording/code-places.ts';
 import type { IoSite } from '../recording/io-sites.ts';
 import type { RecordedMessages } from '../recording/message-log.ts';
 import type { ProgramStep } from '../recording/program-steps.ts';
@@ -104,6 +105,8 @@ export interface Journal {
    * @internal
    */
   readonly visited?: ((sites: readonly IoSite[], behaviour?: ClusterBehaviour) => void) | undefined;
+  /** If present, simulated servers report the places that they reach in their native code. @internal */
+  readonly census?: ((census: PlaceCensus) => void) | undefined;
   /** Called at the end of a simulated run of native programs. @internal */
   transcribed?(transcript: NativeTranscript): void;
   /** Called at the end of a simulated run of servers. If absent, their requests are not recorded. @internal */
@@ -305,6 +308,8 @@ export interface Execution {
   readonly messages?: RecordedMessages;
   /** @internal */
   readonly sites?: readonly IoSite[];
+  /** @internal */
+  readonly census?: PlaceCensus;
   /** @internal */
   readonly behaviour?: ClusterBehaviour;
   /** @internal */

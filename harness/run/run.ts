@@ -101,6 +101,7 @@ export async function runTest(
     trace: journal.trace,
     programSteps: journal.programSteps,
     visited: journal.visited,
+    census: journal.census,
     inputs: journal.inputs,
     functions: journal.functions,
     coveredPackages: journal.coveredPackages,
@@ -122,7 +123,8 @@ export async function runTest(
       },
     });
     const interrupted = signal?.aborted ?? false;
-    const { messages, transcript, programSteps, sites, inputs } = rawExecution;
+    const { messages, transcript, programSteps, sites, inputs, census } = rawExecution;
+    if (census !== undefined) journal.census?.(census);
     if (inputs !== undefined) journal.inputs?.(inputs);
     if (sites !== undefined) journal.visited?.(sites, rawExecution.behaviour);
     if (programSteps !== undefined) journal.programSteps?.(programSteps);

@@ -1,6 +1,10 @@
 /** Derives the time intervals of faults and phases from a history's nemesis entries. */
 
+const describeStall = (call: string): string =>
+  `one thread waits ${call.startsWith(codePrefix) ? `in ${call.slice(codePrefix.length)}` : `before ${call}`}`;
+
 import { armsFailpoint } from '../../checkers/properties/fault-conditions.ts';
+import { codePrefix } from '../../harness/recording/code-places.ts';
 import { type CallHit, inverses, type Link } from '../../harness/spec/fault.ts';
 import { displayList, displayMs } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
@@ -237,7 +241,7 @@ export class FaultTracker {
       this.#ended.push({
         f,
         label: `${f} ${node}`,
-        detail: error === undefined ? `one thread waits before ${call}` : `${call} fails with ${error}`,
+        detail: error === undefined ? describeStall(call) : `${call} fails with ${error}`,
         nodes: [node],
         startNs: atNs,
         endNs,

@@ -53,6 +53,12 @@ export const searchFileName = 'race-search.json';
 /** @internal */
 export const isStoredSearch = (path: string): boolean => existsSync(join(path, searchFileName));
 
+/** @internal */
+export const suiteFileName = 'suite-search.json';
+
+/** @internal */
+export const isStoredSuite = (path: string): boolean => existsSync(join(path, suiteFileName));
+
 /** Throws NotARun if the file is not JSON. @internal */
 export function readJson(path: string): unknown {
   const text = readFileSync(path, 'utf8');
@@ -68,8 +74,9 @@ export function readJson(path: string): unknown {
 export function readRun(path: string): RecordedRun {
   if (!existsSync(path)) throw new NotARun(`${path} does not exist; specify a run folder, such as store/latest`);
   const folder = realpathSync(path);
-  if (isStoredSearch(folder)) {
-    throw new NotARun(`${path} is a search for races, which has no history; use it with open, report, or replay`);
+  if (isStoredSearch(folder) || isStoredSuite(folder)) {
+    const kind = isStoredSearch(folder) ? 'a search for races' : 'the search of a suite';
+    throw new NotARun(`${path} is ${kind}, which has no history; use it with open, report, or replay`);
   }
   if (!statSync(folder).isDirectory() || !existsSync(join(folder, 'test.json'))) {
     throw new NotARun(`${path} is not a run folder because it has no test.json; try store/latest`);

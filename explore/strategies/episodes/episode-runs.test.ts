@@ -14,13 +14,13 @@ const base = { ...defaultSpec('etcd', 'register', 1, 3), runtime: 'sim', simulat
 const compaction = { at: 1e9, fault: { f: 'operate', operation: 'compact', nodes: ['n1'] } };
 
 /** The corpus has one run, in which a compaction has synced nine times. */
-function strategiesOf(given = {}, fields = {}, name = 'episodes') {
+function strategiesOf(given = {}, fields = {}, name = 'episodes', report = {}) {
   const spec = { ...base, ...given };
   const space = spaceOf(spec, new Set(Object.keys(given)), registry.targets.get('etcd'), registry, () => false);
   const context = contextOf({ ...space, ...fields });
   const timesNs = { n1: Array.from({ length: 9 }, (_, i) => 1e9 + i * 1e7) };
   const sites = [{ name: 'fsync /db', kind: 'step', visits: [], faults: [], timesNs }];
-  complete(context, { spec }, { sites, injected: [compaction, compaction] });
+  complete(context, { spec }, { sites, injected: [compaction, compaction], ...report });
   return episodeStrategies(context).filter((each) => each.name === name);
 }
 
@@ -138,4 +138,27 @@ test('in a cluster with roles, a site that only one role visits gets its faults 
     new Set(faults.flatMap(({ trigger, fault }) => (trigger === `io:${site}` ? fault.nodes : [])));
   expect(crashedAt('fsync /gate1')).toEqual(new Set(['gate1']));
   expect([...crashedAt('fsync /store1')]).toEqual(expect.arrayContaining(roles[1].nodes));
+});
+
+const reachedAt = (name, ...timesNs) => ({
+  place: { function: name, position: 'at its entry' },
+  visitsAlone: 0,
+  timesNs,
+});
+const codeStallsOf = (census, fields = {}) => strategiesOf({}, fields, 'code-stalls', { census });
+
+test('stalls in the code are at places that the load or an operation has reached', () => {
+  const places = [reachedAt('apply', 1e8, 2e8), reachedAt('initialize', 1e8), reachedAt('compact', 1.1e9)];
+  const specs = runsOf(codeStallsOf({ places, withoutPlaces: {} }, { operations: ['compact'] }), 12);
+  for (const spec of specs) expect(() => resolveTest(spec, registry)).not.toThrow();
+  const calls = specs.flatMap(episodeFaultsOf).flatMap(({ fault }) => fault.call ?? []);
+  expect(new Set(calls)).toEqual(new Set(['code apply at its entry', 'code compact at its entry']));
+  expect([...kindsOf(...specs)]).toEqual(expect.arrayContaining(['stall', 'kill']));
+});
+
+test('stalls in the code wait for a census, and say why a program has no places', () => {
+  const [waiting] = codeStallsOf(undefined);
+  expect([waiting.propose()?.takesCensus, waiting.propose()]).toEqual([true, undefined]);
+  const [stripped] = codeStallsOf({ places: [], withoutPlaces: { '/bin/db': 'stripped of symbols' } });
+  expect(stripped.whyUnavailable).toContain('stripped of symbols');
 });

@@ -88,6 +88,15 @@ export const episodeStrategies = (context: ProgramContext): readonly Strategy[] 
     return [ofCluster, new EpisodeRuns(context, family, { stream: `${index} alone`, percent, isSingleNode: true })];
   });
 
+/** Stalls in the code are episodes, and need a native program that has its functions. */
+function whyNoPlaces({ space, corpus: { places }, starts }: ProgramContext): string | undefined {
+  if (space.without?.includes('episodes')) return whyTurnedOff(space, 'episodes');
+  if (starts.boots.hasNodejs) return 'Node.js stalls only at system calls';
+  if (!places.hasCensus || !places.isEmpty) return undefined;
+  const reasons = [...new Set(Object.values(places.state.withoutPlaces!))].join('; ');
+  return `threads stall only at system calls (${reasons || 'no place in the code was reached'})`;
+}
+
 /** The part of a family that one strategy makes. */
 interface Part {
   /** Selects its random numbers. */
@@ -125,6 +134,8 @@ class EpisodeRuns implements Strategy {
     if (space.hasOwnLoad) return 'the workload makes its own load';
     const isCluster = space.isReplicated && replicaIdsOf(space, sizeNear(3, space)).length > 1;
     if (this.name === 'walks' && !isCluster) return 'need replicas that talk to each other';
+    const obstacle = this.name === 'code-stalls' ? whyNoPlaces(this.#context) : undefined;
+    if (obstacle !== undefined) return obstacle;
     const all = ingredientsOf(spaceOfTurn(space, 1), Number.POSITIVE_INFINITY, true);
     const isAllowed = families.some((family) => family.name === this.name && family.isAllowed(all));
     return isAllowed ? undefined : 'none of their faults is allowed';
@@ -135,7 +146,10 @@ class EpisodeRuns implements Strategy {
   }
 
   propose(): Candidate | undefined {
-    const { starts } = this.#context;
+    const { starts, corpus } = this.#context;
+    const { censusInterval } = this.#family;
+    // The further runs wait for the first census.
+    if (censusInterval !== undefined && this.#proposed > 0 && !corpus.places.hasCensus) return undefined;
     const series = this.#nextSeries();
     const space = this.#spaceOf(series);
     const stage = this.#stageOf(space, series);
@@ -152,8 +166,9 @@ class EpisodeRuns implements Strategy {
     const enabler: readonly Episode[] = [[{ at: 0, fault: { f: 'restore-disks' } }]];
     const complete =
       series.hasDiskModel && !hasDiskFaults(planned) ? withEpisodes(spec, [...episodes, ...enabler]) : planned;
+    const takesCensus = censusInterval !== undefined && this.#proposed % censusInterval === 0;
     const skipsSites = ++this.#proposed % this.#family.recordingInterval !== 0;
-    return { spec: starts.withBootSeed(complete, series.bootSeed), skipsSites };
+    return { spec: starts.withBootSeed(complete, series.bootSeed), skipsSites, ...(takesCensus && { takesCensus }) };
   }
 
   #nextSeries(): Series {
@@ -225,6 +240,7 @@ class EpisodeRuns implements Strategy {
       phaseMs,
       latencyMs,
       catalog: corpus.catalog,
+      places: corpus.places,
       opNames: corpus.opNames.get(spec.workload)?.filter((name) => /^\S+$/.test(name)) ?? [],
       hasLeader: space.hasPrimaries && peers.length > 1,
       hasDiskModel,

@@ -1,5 +1,6 @@
 import type { TestSpec } from '../../../harness/spec/spec.ts';
 import type { Random } from '../../../harness/support/random.ts';
+import type { PlaceCatalog } from '../../corpus/place-catalog.ts';
 import type { SiteCatalog } from '../../corpus/site-catalog.ts';
 
 /** The system on which the episodes of a run take place. */
@@ -14,6 +15,7 @@ export interface EpisodeStage {
   /** The usual time in which an op is served. */
   readonly latencyMs: number;
   readonly catalog: SiteCatalog;
+  readonly places: PlaceCatalog;
   /** The kinds of op that the workload is known to send. */
   readonly opNames: readonly string[];
   readonly hasLeader: boolean;

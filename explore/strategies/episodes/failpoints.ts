@@ -1,5 +1,6 @@
 /** Chooses the places at which an episode crashes a node, stalls a thread, or fails a call. */
 
+import { codePrefix } from '../../../harness/recording/code-places.ts';
 import { escapedNode } from '../../../harness/schedule/fault-syntax.ts';
 import { errorsOfCall } from '../../../harness/spec/system-calls.ts';
 import type { Random } from '../../../harness/support/random.ts';
@@ -53,6 +54,12 @@ function choosePlace(
   return { site, isRequest: false, node, skip, delayMs: place?.delayMs ?? 0 };
 }
 
+function chooseCodePlace(random: Random, stage: EpisodeStage, node: string, activity: Activity): Place | undefined {
+  const place = stage.places.choose(random, stage.spec, activity);
+  const skip = activity === 'load' ? random.below(2) : 0;
+  return place && { site: codePrefix + place.name, isRequest: false, node, skip, delayMs: place.delayMs };
+}
+
 function failpointAt(random: Random, stage: EpisodeStage, mix: Mix, kind: Failpoint, place: Place): PlannedFailpoint {
   const { site, skip, node, delayMs } = place;
   const reachedMs = Math.ceil(1.25 * delayMs);
@@ -94,12 +101,14 @@ export function chooseFailpoints(
   const others = stage.peers.filter(
     (node) => node !== subject && (mix.victims === 'all' || random.chance(mix.outages.length === 0 ? 3 : 1, 4)),
   );
-  const count = kind === 'stall' ? random.between(2, stallsPerNodeMax) : 1;
+  const count = kind === 'stall' || mix.stallsInCode ? random.between(2, stallsPerNodeMax) : 1;
   // An error on every node at once could lose data in a correct system.
   const nodes = [subject, ...(kind === 'error' ? [] : others)].flatMap((node) => Array<string>(count).fill(node));
   const run = { ...stage, isQuiet: mix.isQuiet };
   return nodes.flatMap((node) => {
-    const place = choosePlace(random, run, kind, node, random.pick(activities), node === subject);
+    const activity = random.pick(activities);
+    const inCode = mix.stallsInCode ? chooseCodePlace(random, stage, node, activity) : undefined;
+    const place = inCode ?? choosePlace(random, run, kind, node, activity, node === subject);
     if (place === undefined) return [];
     // The site of another role exists only there.
     const seenOn = escapedNode(place.node);

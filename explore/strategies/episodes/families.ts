@@ -6,12 +6,12 @@ import { phasesMs } from '../../scheduler/cluster-pace.ts';
 import type { ProgramContext } from '../context.ts';
 import { planEpisode } from './episode-planner.ts';
 import type { EpisodeStage } from './episode-stage.ts';
-import { chooseMix, countOf, type Ingredients, type Outage } from './mix.ts';
+import { chooseMix, chooseStallMix, countOf, type Ingredients, type Outage, stallsAmong } from './mix.ts';
 import { planWalk } from './walk-planner.ts';
 import { allowsWalks, chooseWalkStyle } from './walk-style.ts';
 
 export interface Family {
-  readonly name: 'episodes' | 'walks';
+  readonly name: 'episodes' | 'walks' | 'code-stalls';
   readonly delay: number;
   /** The percentage of its cost that goes to runs with a single node, if the target allows that. */
   readonly singleNodePercent: number;
@@ -26,6 +26,8 @@ export interface Family {
   readonly preferredWorkloads: readonly string[];
   /** One of this many runs records its I/O sites, which takes a third of the time of a Node.js program. */
   readonly recordingInterval: number;
+  /** If set, one of this many runs lists the places that it reaches in the code, which the others need. */
+  readonly censusInterval?: number;
   weightIn(context: ProgramContext): number;
   isAllowed(all: Ingredients): boolean;
   /** Draws a subset of the ingredients, and returns a function that plans an episode with it. */
@@ -108,6 +110,19 @@ const walks: Family = {
   },
 };
 
+const codeStalls: Family = withOutages([], 0.25, {
+  name: 'code-stalls',
+  delay: 1.5,
+  singleNodePercent: 20,
+  diskModelPercent: 0,
+  censusInterval: 8,
+  isAllowed: (all) => stallsAmong(all).length > 0,
+  choosePlanner(random, stage, all) {
+    const mix = chooseStallMix(random, all, stage.hasLeader, stage.opNames);
+    return () => planEpisode(random, stage, mix);
+  },
+});
+
 /** Episodes wait for the first situations, which time a failover and fill the catalog of sites. */
 export const families: readonly Family[] = [
   withOutages(['isolate', 'cut', 'remove'], 0.12, { delay: 0.5 }),
@@ -118,4 +133,5 @@ export const families: readonly Family[] = [
   // Low parameters divide an operation into more steps, between which it can be interrupted.
   withOutages([], 0.45, { delay: 1.25, singleNodePercent: 60, lowestTuningPercent: 60 }),
   walks,
+  codeStalls,
 ];

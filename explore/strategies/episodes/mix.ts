@@ -72,6 +72,8 @@ export interface Mix extends Ingredients {
   readonly restartsAfterwards: boolean;
   readonly opsPerBurstMax: number;
   readonly omittedOp: string | undefined;
+  /** Whether its stalls are at places in the code instead of at system calls. */
+  readonly stallsInCode?: boolean;
 }
 
 /** Returns everything that episodes may use on this many nodes. */
@@ -157,5 +159,25 @@ export function chooseMix(
     restartsAfterwards: random.chance(subsets.outages.length > 0 && subsets.operations.length > 0 ? 4 : 1, 6),
     opsPerBurstMax: random.pick([4, 4, 8, 8, 24]),
     omittedOp: opNames.length > 1 && random.chance(1, 4) ? random.pick(opNames) : undefined,
+  };
+}
+
+export const stallsAmong = ({ failpoints }: Ingredients): readonly Failpoint[] => [
+  ...new Set(failpoints.filter((each) => each === 'stall' || each === 'stall and crash')),
+];
+
+/**
+ * Returns a mix whose failpoints are stalls in the code, either to let other threads overtake one, or to crash while they have. Most have
+ * nothing else, because most of a server's code runs under its ordinary load.
+ */
+export function chooseStallMix(random: Random, all: Ingredients, hasLeader: boolean, opNames: readonly string[]): Mix {
+  const mix = chooseMix(random, all, random.chance(1, 6) ? all.outages : [], hasLeader, opNames);
+  const operations = random.chance(1, 3) ? mix.operations : [];
+  return {
+    ...mix,
+    failpoints: [random.pick(stallsAmong(all))],
+    operations,
+    isQuiet: mix.isQuiet && operations.length > 0,
+    stallsInCode: true,
   };
 }

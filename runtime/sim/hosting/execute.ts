@@ -8,7 +8,7 @@ import { loadSqlParser } from '../../../harness/sql/sql-parser.ts';
 import { recordingOf } from '../../races/sources/har.ts';
 import { withImageFolder } from '../linux/checkpoint/image-folder.ts';
 import type { SharedBoot } from '../linux/checkpoint/shared-boot.ts';
-import type { BreakpointOwner } from '../linux/functions/breakpoint-link.ts';
+import type { FunctionTracker } from '../linux/functions/function-tracker.ts';
 import { kernelsOf } from '../linux/kernel.ts';
 import { runAs } from '../machine/running.ts';
 import { runMaelstromProgram } from './maelstrom/run.ts';
@@ -25,8 +25,8 @@ export interface ExecuteOptions extends Supervision {
   readonly announce?: (line: string) => void;
   /** The folder with the checkpoints of the command. Without it, a run with a boot seed makes one for itself. */
   readonly imageFolder?: string | undefined;
-  /** Chooses breakpoints in the nodes' native programs. */
-  readonly breakpoints?: BreakpointOwner | undefined;
+  /** Receives the functions that the nodes' native programs reach. */
+  readonly functionTracker?: FunctionTracker | undefined;
 }
 
 export async function executePrograms(session: Session, options: ExecuteOptions = {}): Promise<Execution> {
@@ -58,14 +58,14 @@ const clockShiftOf = ({ source, clockShiftMs = 0 }: Trial, startMs: number): num
   clockShiftMs + (source.kind === 'harvest' ? Math.max(0, source.endedAtMs - startMs) : 0);
 
 function executeOnce(outer: Session, options: ExecuteOptions, sharedBoot?: SharedBoot): Promise<Execution> {
-  const { ftest, announce, imageFolder, breakpoints, ...supervision } = options;
+  const { ftest, announce, imageFolder, functionTracker, ...supervision } = options;
   return simulateSession(
     outer,
     async (session, world) => {
       const { system, spec } = session.test;
       Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot });
-      world.stateOf(kernelsOf).breakpointsOf = ({ id }) =>
-        session.test.nodeIds.includes(id) ? breakpoints : undefined;
+      world.stateOf(kernelsOf).functionTrackerOf = ({ id }) =>
+        session.test.nodeIds.includes(id) ? functionTracker : undefined;
       if (spec.trial !== undefined) world.seedClients(spec.trial.testSeed);
       if (spec.trial !== undefined) world.wallClock.shiftMs = clockShiftOf(spec.trial, world.wallClock.startMs);
       world.sharesClientFetch = spec.trial !== undefined;

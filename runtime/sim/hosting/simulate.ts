@@ -85,6 +85,7 @@ export async function simulateSession(
     messagesFromMs: outer.messagesFromMs,
     programSteps: outer.programSteps,
     visited: outer.visited,
+    census: outer.census,
   };
   let interrupt: (() => void) | undefined;
   let kernels: Kernels | undefined;

@@ -4,9 +4,9 @@
  */
 
 export const commands = [
-  /** The simulator's thread, and whether it chooses breakpoints. The launcher starts a supervisor, which reports that it is ready. */
+  /** The simulator's thread. The launcher starts a supervisor, which reports that it is ready. */
   'begin',
-  /** The seed, the rarity of stalls, and the compute limit in seconds. The payload says whether to forward file changes. */
+  /** The seed, the rarity of stalls, and the compute limit in seconds. The payload has a byte for whether to forward file changes, and one for `stall_doublings`. */
   'configure',
   /** An address at which threads may lose their turn. */
   'yieldAt',
@@ -53,6 +53,8 @@ export const commands = [
   'delayParents',
   /** A program. The reply has a line for each timed wait and each signal timer, with an id, its due time, and its length. */
   'listTimers',
+  /** A program. The reply has a `stack_header` and the top of the stack for each of its threads. */
+  'listStacks',
   // These four take a stream. `close` adds an error number, and `throttle` a flag.
   'send',
   'shutDown',
@@ -64,7 +66,9 @@ export const commands = [
   'setStreamState',
   /** A bit for each of the `callKinds` that causes the event `intercepted`. */
   'intercept',
-  /** Wakes the threads that `stall` has suspended. */
+  /** The id of an executable. The payload has its further breakpoints, sorted by offset. */
+  'addBreakpoints',
+  /** Wakes the threads that `stall` or a breakpoint has suspended. */
   'endStalls',
   /** The time, the time of the simulator's next event, and the wall clock's offset in microseconds. */
   'run',
@@ -131,10 +135,13 @@ export const events = [
   'unmodelled',
   /** The index in `sharedUses`, and the offset of a write or -1. The payload has one or two paths. */
   'sharedUse',
-  // These two are out of band, and are answered with `proceed`. See functions/breakpoint-link.ts.
+  // These two are out of band, and are answered with `proceed`. See breakpoint-link.ts.
   /** A process with a new executable. The payload has the path. The answer has an id, and the breakpoints as its payload. */
   'executed',
-  /** That id, and the offset of a breakpoint. */
+  /**
+   * That id, the offset of a breakpoint, and the time. The payload has the program, and whether the thread is the machine's only one.
+   * The answer says whether the breakpoint stays, and how long the thread stalls. With a `go_runtime` as its payload, only the goroutine does.
+   */
   'reached',
 ] as const;
 

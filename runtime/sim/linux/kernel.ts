@@ -24,13 +24,22 @@ import { ImageRoot } from './containers/image-root.ts';
 import { HostRoot } from './files/host-root.ts';
 import type { RootFolder } from './files/root-folder.ts';
 import { type Command, type Ending, endings, type Frame, pathUses, sharedUses, type Values } from './frames.ts';
-import type { BreakpointOwner } from './functions/breakpoint-link.ts';
+import type { FunctionTracker } from './functions/function-tracker.ts';
+import { MachinePlaces } from './places/machine-places.ts';
 import { callNames, Supervisor } from './supervisor.ts';
 import { type Channel, type Outcome, SystemCall } from './system-call.ts';
 import { transcriptOf } from './transcript.ts';
 
-/** Each machine stalls its threads at one of these rates. Races need frequent stalls, and long sequences rare ones. */
-const stallRarities = [16, 64, 256, 1024];
+/** The stalls that the supervisor makes by itself, before the calls at which it may switch threads. */
+export interface RandomStalls {
+  /** A machine stalls a thread at one in so many calls. Each chooses one of these rates. */
+  readonly rarities: readonly number[];
+  /** The longest stall is 0.25 ms, doubled this many times. */
+  readonly doublings: number;
+}
+
+/** Races need frequent stalls, and long sequences rare ones. */
+export const usualStalls: RandomStalls = { rarities: [16, 64, 256, 1024], doublings: 5 };
 
 /** The time that a write to a log takes. A trigger needs a few nanoseconds to inject its fault. */
 const logWriteNs = 2000;
@@ -76,7 +85,9 @@ export interface Kernels {
   takesShortSteps?: boolean;
   /** The addresses of `--yield-at`. */
   yieldPoints?: readonly string[] | undefined;
-  breakpointsOf?: (machine: Machine) => BreakpointOwner | undefined;
+  /** Default: `usualStalls`. */
+  randomStalls?: RandomStalls;
+  functionTrackerOf?: (machine: Machine) => FunctionTracker | undefined;
 }
 
 export const kernelsOf = (): Kernels => ({ all: [] });
@@ -101,6 +112,7 @@ export function branchKernels(world: World, seed: number): void {
 export class Kernel implements Channel, CallInterceptor {
   readonly machine: Machine;
   readonly root: RootFolder;
+  readonly places: MachinePlaces;
   readonly streams = new Map<number, Stream>();
   readonly programs = new Map<number, Supervised>();
   /** Whether programs do not find /proc/self/stat, which costs as much as dozens of other calls. */
@@ -135,7 +147,8 @@ export class Kernel implements Channel, CallInterceptor {
     this.machine = machine;
     this.#kernels = machine.world.stateOf(kernelsOf);
     this.#forwardsFileChanges = forwardsFileChanges;
-    this.#supervisor = Supervisor.acquire(this.#kernels.imageFolder, this.#kernels.breakpointsOf?.(machine));
+    this.places = new MachinePlaces(this, this.#kernels.functionTrackerOf?.(machine));
+    this.#supervisor = Supervisor.acquire(this.#kernels.imageFolder, this.places);
     this.#owner = new Incarnation(machine);
     this.#owner.isNative = true;
     // A step that threw has left the supervisor in the middle of a call.
@@ -173,8 +186,9 @@ export class Kernel implements Channel, CallInterceptor {
 
   #configure(): void {
     const { timing } = this.#owner;
-    const settings = [timing.below(2 ** 31), timing.pick(stallRarities), stepLimitS] as const;
-    this.#supervisor.send('configure', settings, Buffer.of(Number(this.#forwardsFileChanges)));
+    const { rarities, doublings } = this.#kernels.randomStalls ?? usualStalls;
+    const settings = [timing.below(2 ** 31), timing.pick(rarities), stepLimitS] as const;
+    this.#supervisor.send('configure', settings, Buffer.of(Number(this.#forwardsFileChanges), doublings + 1));
   }
 
   /** Returns the first of some new ids for programs and streams. */
@@ -206,6 +220,11 @@ export class Kernel implements Channel, CallInterceptor {
     return uptimeNsOf(this.machine, this.#owner.now);
   }
 
+  /** Whether all threads wait without a timeout. */
+  get isIdle(): boolean {
+    return this.#nextStepAt === Number.POSITIVE_INFINITY;
+  }
+
   /** Queues a command, and schedules a step in which it takes effect. */
   send(command: Command, values?: Values, payload?: Uint8Array): void {
     if (!this.#owner.isAlive) return;
@@ -226,6 +245,11 @@ export class Kernel implements Channel, CallInterceptor {
   interceptCalls(kinds: readonly CallKind[]): void {
     const mask = kinds.reduce((bits, kind) => bits | (1 << callKinds.indexOf(kind)), 0);
     if (this.#owner.isAlive) this.#supervisor.send('intercept', [mask]);
+  }
+
+  /** Schedules no step either. */
+  addBreakpoints(executableId: number, breakpoints: Uint8Array): void {
+    if (this.#owner.isAlive) this.#supervisor.send('addBreakpoints', [executableId], breakpoints);
   }
 
   endStalls(): void {
@@ -280,12 +304,12 @@ export class Kernel implements Channel, CallInterceptor {
     }
     this.#nextStepAt = Number.POSITIVE_INFINITY;
     if (this.#supervisor.hasQueuedCommands) this.wake();
-    else if (next !== -1) this.#scheduleStep(Math.max(this.#owner.now, this.#worldTimeOf(next)));
+    else if (next !== -1) this.#scheduleStep(Math.max(this.#owner.now, this.worldTimeOf(next)));
     for (const use of this.#sharedUses.splice(0)) this.onSharedUse(use);
     for (const observe of this.afterStep) observe();
   }
 
-  #worldTimeOf(monotonicNs: number): number {
+  worldTimeOf(monotonicNs: number): number {
     return this.machine.clock.whenMonotonic(monotonicNs - initialUptimeNs, this.machine.world.now);
   }
 
@@ -308,7 +332,7 @@ export class Kernel implements Channel, CallInterceptor {
   }
 
   #advanceTo(monotonicNs: number): void {
-    const time = this.#worldTimeOf(monotonicNs);
+    const time = this.worldTimeOf(monotonicNs);
     this.#owner.busyUntilNs = time;
     for (const program of this.programs.values()) program.busyUntilNs = time;
   }

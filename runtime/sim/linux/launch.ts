@@ -20,7 +20,7 @@ import { withRuntimeDefaults } from './runtime-defaults.ts';
 const systemFolders = ['/usr/local/bin', '/usr/bin', '/bin'];
 
 /** Python's cache would be lost after each run, and writing it would fill the traces. */
-const defaultEnvironment = { HOME: user.home, TZ: 'UTC', PYTHONDONTWRITEBYTECODE: '1' };
+export const defaultEnvironment = { HOME: user.home, TZ: 'UTC', PYTHONDONTWRITEBYTECODE: '1' };
 
 export const needsSupervisor = (plan: ContainerPlan): boolean =>
   plan.simulator === 'native' || plan.container !== undefined || !runsOnlyNode(plan);

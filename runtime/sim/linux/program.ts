@@ -190,6 +190,11 @@ export class NativeProgram extends Incarnation implements Supervised {
     this.#stallsAfterCall = true;
   }
 
+  /** Returns the supervisor's list of the threads and their stacks. */
+  listStacks(): Buffer {
+    return Buffer.from(this.kernel.request('listStacks', [this.#id]).payload);
+  }
+
   #timers(): readonly ProgramTimer[] {
     const lines = this.kernel.request('listTimers', [this.#id]).payload.toString().split('\n').slice(0, -1);
     const waits = lines.map((line) => {

@@ -8,6 +8,7 @@ import { basename } from 'node:path';
 import { getSystemErrorName } from 'node:util';
 import { SpecError } from '../../../harness/spec/spec.ts';
 import type { Leak } from '../../../harness/systems/native-leaks.ts';
+import { BreakpointLink, noBreakpoints } from './breakpoint-link.ts';
 import type { Link, Tape } from './checkpoint/tape.ts';
 import { tapes } from './checkpoint/taped-files.ts';
 import {
@@ -23,7 +24,6 @@ import {
   type Values,
   writeFrame,
 } from './frames.ts';
-import { BreakpointLink, type BreakpointOwner } from './functions/breakpoint-link.ts';
 import { Launcher, SupervisorFailed, setUpAdvice } from './launcher.ts';
 
 const idle: Supervisor[] = [];
@@ -51,12 +51,11 @@ export class Supervisor {
   #isDiscarded = false;
 
   /** Returns a supervisor with an empty machine. Throws a SpecError if this system does not allow one. */
-  static acquire(imageFolder?: string, breakpoints?: BreakpointOwner): Supervisor {
+  static acquire(imageFolder?: string, breakpoints = noBreakpoints): Supervisor {
     while (imageFolder !== undefined && idle[0] !== undefined && idle[0].#imageFolder !== imageFolder)
       idle.shift()?.discard();
     const supervisor = idle.shift() ?? new Supervisor(imageFolder);
-    const launcher = supervisor.#launcher;
-    supervisor.pipes = breakpoints === undefined ? launcher : new BreakpointLink(launcher, breakpoints, supervisor);
+    supervisor.pipes = new BreakpointLink(supervisor.#launcher, breakpoints, supervisor);
     supervisor.#link = supervisor.pipes;
     try {
       supervisor.#begin();
@@ -144,10 +143,7 @@ export class Supervisor {
   }
 
   #begin(): void {
-    this.send('begin', [
-      Number(basename(readlinkSync('/proc/thread-self'))),
-      Number(this.pipes instanceof BreakpointLink),
-    ]);
+    this.send('begin', [Number(basename(readlinkSync('/proc/thread-self')))]);
     this.flush();
     const { values, payload } = this.receive();
     this.root = `/proc/${values[0]}/root`;

@@ -1,5 +1,5 @@
 /**
- * The failpoints of one node, which stall or fail a single system call.
+ * The failpoints of one node, which stall or fail a single system call, or stall a thread at a place in a native program's code.
  *
  * Fault model: a failpoint fires once, before its call has had any effect, and stays armed across restarts until then. It uses
  * no time and no random number before it fires. Files in memory, connections within a machine, and the programs of health checks
@@ -7,8 +7,9 @@
  */
 
 import { AsyncResource } from 'node:async_hooks';
+import { codePrefix } from '../../../harness/recording/code-places.ts';
 import { matchesSite, type SiteNames, siteNamesOf } from '../../../harness/recording/site-names.ts';
-import type { CallFault, CallHit } from '../../../harness/spec/fault.ts';
+import type { CallFault, CallHit, FaultOf } from '../../../harness/spec/fault.ts';
 import { anyFileCall, type CallKind, errorsOfCall, kindsOfCall } from '../../../harness/spec/system-calls.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
 import type { NodeFailpoints } from '../../servers/system-node.ts';
@@ -17,8 +18,27 @@ import type { Incarnation, Machine } from './incarnation.ts';
 /** The effect of a failpoint on its call. */
 export type Injection = { readonly stallNs: number } | { readonly error: string };
 
+/** A stall at some consecutive visits of a place in the code. */
+export interface PlaceStall {
+  /** The name of the place, or the start of the names of several. */
+  readonly place: string;
+  readonly skip: number;
+  readonly count: number;
+  readonly stallNs: number;
+  /** Whether the visits of a program count. */
+  appliesTo(program: Incarnation | undefined): boolean;
+  /** Called outside the simulation, with the whole name of the place. */
+  onHit(place: string, atNs: number): void;
+}
+
+export interface PlaceStalls {
+  arm(stall: PlaceStall): void;
+  disarmAll(): void;
+}
+
 /** The supervisor of a machine with native programs. */
 export interface CallInterceptor {
+  readonly places: PlaceStalls;
   /** The kinds of file operation that are I/O sites. */
   readonly siteKinds: readonly CallKind[];
   interceptCalls(kinds: readonly CallKind[]): void;
@@ -71,6 +91,10 @@ export class Failpoints implements NodeFailpoints {
   }
 
   arm(fault: CallFault, onError: Failpoint['onError']): void {
+    if (fault.f === 'stall' && fault.call.startsWith(codePrefix)) {
+      this.#armPlace(fault);
+      return;
+    }
     const kinds = (fault.call === anyFileCall && this.#interceptor?.siteKinds) || kindsOfCall(fault.call);
     this.#setArmed([...this.#armed, { fault, kinds, onError, skipsLeft: fault.skip }]);
   }
@@ -78,6 +102,7 @@ export class Failpoints implements NodeFailpoints {
   async restore(): Promise<readonly CallHit[]> {
     const { world } = this.#machine;
     if (this.isArmed) this.#setArmed([]);
+    this.#interceptor?.places.disarmAll();
     if (this.#hits.some(({ f }) => f === 'stall')) this.#interceptor?.endStalls();
     for (const endStall of this.#stallEnds) endStall();
     if (this.#blockedUntilNs > world.now)
@@ -115,6 +140,20 @@ export class Failpoints implements NodeFailpoints {
     program.refs++;
     this.#stallEnds.add(endStall);
     program.after(stallNs, endStall);
+  }
+
+  /** A Node.js program has no places, so the stall never fires there. */
+  #armPlace({ f, call, skip, timeMs }: FaultOf<'stall'>): void {
+    const { id: node, world } = this.#machine;
+    this.#interceptor?.places.arm({
+      place: call.slice(codePrefix.length),
+      skip,
+      count: 1,
+      stallNs: Math.round(timeMs * nsPerMs),
+      appliesTo: (program) => program?.failpoints === this,
+      onHit: (place, atNs) =>
+        this.#hits.push({ f, node, call: codePrefix + place, atNs: atNs - world.historyStartNs, timeMs }),
+    });
   }
 
   /** If several failpoints are due, the oldest fires, and the others wait for the next call. */

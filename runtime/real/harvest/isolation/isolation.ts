@@ -78,7 +78,7 @@ async function openNetwork(namespaces: Namespaces, folder: string): Promise<void
 function refuse(error: Error): never {
   if (error instanceof SpecError) throw error;
   throw SpecError.unsupported(
-    `--harvest runs the command without a network and on an overlay of the project, which needs user namespaces and the programs unshare, mount, and ip (Debian: util-linux, mount, iproute2). That failed with: ${error.message}`,
+    `ftest runs the suite without a network and on an overlay of the project, which needs user namespaces and the programs unshare, mount, and ip (Debian: util-linux, mount, iproute2). That failed with: ${error.message}`,
   );
 }
 

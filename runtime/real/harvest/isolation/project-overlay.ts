@@ -38,8 +38,7 @@ export interface OverlaySetting {
 export function projectRoot(): string {
   const top = resolve('../'.repeat(depthInRepository('.') ?? 0));
   const root = [homedir(), '/'].includes(top) ? process.cwd() : top;
-  if (root === '/')
-    throw SpecError.unsupported('--harvest cannot protect the files in /: move the project to a folder');
+  if (root === '/') throw SpecError.unsupported('ftest cannot protect the files in /: move the project to a folder');
   return root;
 }
 

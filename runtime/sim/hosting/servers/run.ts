@@ -40,6 +40,7 @@ import { failedStartOf } from './harvest-network.ts';
 import { imitationWarnings } from './imitations.ts';
 import { intervenerOf } from './interventions.ts';
 import { SimulatedMachines } from './machines.ts';
+import { beginCensus } from './place-census.ts';
 import { listeningHints, missingServerHints } from './port-hints.ts';
 import { siteTriggersOf } from './site-triggers.ts';
 import { SiteWatcher } from './site-watcher.ts';
@@ -96,6 +97,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
     if (startFailure !== undefined) return { duration: 0, ...observer.observed(), ...traffic.observed(), startFailure };
     if (session.startsWithout !== undefined) return { duration: 0, ...observer.observed() };
     boot.ready();
+    const endCensus = journal.census && beginCensus(world, test.nodeIds);
     const audit = runAs(undefined, () => readAudit(test.spec));
     const period = new FaultPeriod();
     const record = (op: Op): void => {
@@ -135,6 +137,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
       ...(images.size > 0 && { images: Object.fromEntries(images) }),
       ...traffic.observed(),
       ...(journal.visited && { sites: sites.sitesBetween(period.startNs, period.endNs ?? Number.POSITIVE_INFINITY) }),
+      ...(endCensus && { census: endCensus() }),
       ...(journal.visited && watcher && { behaviour: watcher.behaviour }),
       cost: { ...boot.cost, ...(hosting.scenarioActivity?.hasFixedPrepare && { hasFixedPrepare: true }) },
       halfOpenConnections: ConnectionEnd.halfOpenIn(world).filter(({ from }) => test.nodeIds.includes(from)),

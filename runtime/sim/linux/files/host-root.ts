@@ -16,7 +16,7 @@ import {
   writeFileSync,
 } from '../checkpoint/taped-files.ts';
 import type { Channel } from '../system-call.ts';
-import { isBelow, lstatOf } from './resolve-path.ts';
+import { isBelow, lstatOf, realPathOf } from './resolve-path.ts';
 import { type Mount, ownFolders, RootFolder } from './root-folder.ts';
 
 export class HostRoot extends RootFolder {
@@ -109,7 +109,7 @@ export class HostRoot extends RootFolder {
   }
 
   realPathsOf(path: string): readonly string[] {
-    const realPath = path.replace(/^\/\.host(?=\/)/, '');
+    const realPath = realPathOf(path);
     const normalized = resolve('/', realPath);
     return this.#isBlank(normalized) || this.#written.has(normalized) ? [] : [realPath];
   }

@@ -37,3 +37,6 @@ export function resolveBelow(root: string, path: string, followsLast = true): st
   }
   return resolved;
 }
+
+/** A machine finds the real machine's root folder at /.host, to which some of its links lead. */
+export const realPathOf = (pathInMachine: string): string => pathInMachine.replace(/^\/\.host(?=\/)/, '');

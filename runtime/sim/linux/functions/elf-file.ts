@@ -1,11 +1,15 @@
 /** Reads the sections and symbols of a little-endian 64-bit ELF file. See elf(5). A damaged file causes a RangeError. */
-import { fstatSync, readSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { inflateSync } from 'node:zlib';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 
 interface Section {
   readonly name: string;
   readonly type: number;
   readonly isCode: boolean;
+  readonly isWritable: boolean;
+  readonly isCompressed: boolean;
   readonly address: number;
   readonly offset: number;
   readonly size: number;
@@ -15,16 +19,19 @@ interface Section {
 export interface ElfSymbol {
   readonly name: string;
   readonly address: number;
+  readonly size: number;
   /** Whether it is a function that this file defines. */
   readonly isFunction: boolean;
+  readonly isVariable: boolean;
   /** The source file, which is known only for a local symbol. */
   readonly file: string | undefined;
 }
 
 const sectionTypes = { data: 1, relocations: 4 };
-const symbolTypes = { function: 2, file: 4 };
+const symbolTypes = { variable: 1, function: 2, file: 4 };
 const entryBytes = { section: 64, symbol: 24, relocation: 24 };
-const codeFlag = 4;
+const sectionFlags = { writable: 1, code: 4, compressed: 0x800 };
+const compression = { headerBytes: 24, zlib: 1 };
 const relativeRelocation = 8;
 const x64Machine = 62;
 
@@ -32,6 +39,24 @@ export const wordAt = (bytes: Buffer, at: number): number =>
   bytes.readUInt32LE(at) + 2 ** 32 * bytes.readUInt32LE(at + 4);
 
 export const textAt = (bytes: Buffer, at: number): string => bytes.toString('utf8', at, bytes.indexOf(0, at));
+
+/** Identifies a file cheaply. Device numbers differ between machines, and the first page usually has a build ID. */
+export function versionOf(fd: number): string {
+  const { size, mtimeMs } = fstatSync(fd);
+  const firstPage = Buffer.alloc(4096);
+  readSync(fd, firstPage, 0, firstPage.length, 0);
+  return `${size} ${mtimeMs} ${createHash('sha1').update(firstPage).digest('hex')}`;
+}
+
+/** Calls `read` with the descriptor of a file, which is open only meanwhile. */
+export function withOpenFile<Result>(path: string, read: (fd: number) => Result): Result {
+  const fd = openSync(path, 'r');
+  try {
+    return read(fd);
+  } finally {
+    closeSync(fd);
+  }
+}
 
 export class ElfFile {
   readonly isX64: boolean;
@@ -64,6 +89,38 @@ export class ElfFile {
     return getOrInsert(this.#contents, section, () => this.#read(section.offset, section.size));
   }
 
+  /** Returns the contents of a section of debug information, or nothing if it is absent or has an unknown compression. */
+  debugBytesOf(name: string): Buffer {
+    const [section] = this.sectionsNamed(name);
+    const bytes = section === undefined ? Buffer.alloc(0) : this.bytesOf(section);
+    if (!section?.isCompressed) return bytes;
+    const isKnown = bytes.readUInt32LE(0) === compression.zlib;
+    return isKnown ? inflateSync(bytes.subarray(compression.headerBytes)) : Buffer.alloc(0);
+  }
+
+  /** Returns the address of the byte at an offset in the file, if that is in a section of code. */
+  addressOfOffset(fileOffset: number): number | undefined {
+    const section = this.sections.find(
+      ({ isCode, offset, size }) => isCode && fileOffset >= offset && fileOffset < offset + size,
+    );
+    return section && section.address + fileOffset - section.offset;
+  }
+
+  /** Returns what the dynamic linker stores in each word that it fills: an address in this file, or the name of a symbol. */
+  relocations(): ReadonlyMap<number, number | string> {
+    const imports = this.symbols('.dynsym');
+    const targets = new Map<number, number | string>();
+    for (const table of this.sections.filter(({ type }) => type === sectionTypes.relocations)) {
+      const entries = this.bytesOf(table);
+      for (let at = 0; at < entries.length; at += entryBytes.relocation) {
+        const isRelative = entries.readUInt32LE(at + 8) === relativeRelocation;
+        const target = isRelative ? wordAt(entries, at + 16) : imports[entries.readUInt32LE(at + 12)]?.name;
+        if (target) targets.set(wordAt(entries, at), target);
+      }
+    }
+    return targets;
+  }
+
   /** Like `bytesOf`, with the pointers that a position-independent executable would have at address 0. */
   relocatedBytesOf(section: Section): Buffer {
     const bytes = this.#read(section.offset, section.size);
@@ -84,8 +141,8 @@ export class ElfFile {
   }
 
   /** Returns nothing if the file is stripped. */
-  symbols(): readonly ElfSymbol[] {
-    const [table] = this.sectionsNamed('.symtab');
+  symbols(tableName: '.symtab' | '.dynsym' = '.symtab'): readonly ElfSymbol[] {
+    const [table] = this.sectionsNamed(tableName);
     if (table === undefined) return [];
     const entries = this.bytesOf(table);
     const names = this.bytesOf(this.sections[table.link]!);
@@ -95,10 +152,17 @@ export class ElfFile {
       const name = textAt(names, entries.readUInt32LE(at));
       const type = entries[at + 4]! & 15;
       const isLocal = entries[at + 4]! >> 4 === 0;
-      const isDefined = entries.readUInt16LE(at + 6) !== 0 && wordAt(entries, at + 16) > 0;
+      const size = wordAt(entries, at + 16);
+      const isDefined = entries.readUInt16LE(at + 6) !== 0 && size > 0;
       if (type === symbolTypes.file) file = name || undefined;
-      const isFunction = type === symbolTypes.function && isDefined;
-      symbols.push({ name, address: wordAt(entries, at + 8), isFunction, file: isLocal ? file : undefined });
+      symbols.push({
+        name,
+        address: wordAt(entries, at + 8),
+        size,
+        isFunction: type === symbolTypes.function && isDefined,
+        isVariable: type === symbolTypes.variable && isDefined,
+        file: isLocal ? file : undefined,
+      });
     }
     return symbols;
   }
@@ -113,7 +177,9 @@ export class ElfFile {
     return entries.map((entry) => ({
       name: textAt(names, entry.readUInt32LE(0)),
       type: entry.readUInt32LE(4),
-      isCode: (entry.readUInt32LE(8) & codeFlag) !== 0,
+      isCode: (entry.readUInt32LE(8) & sectionFlags.code) !== 0,
+      isWritable: (entry.readUInt32LE(8) & sectionFlags.writable) !== 0,
+      isCompressed: (entry.readUInt32LE(8) & sectionFlags.compressed) !== 0,
       address: wordAt(entry, 16),
       offset: wordAt(entry, 24),
       size: wordAt(entry, 32),

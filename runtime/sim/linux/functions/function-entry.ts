@@ -11,3 +11,13 @@ export interface FunctionEntry {
 
 /** The functions of an executable cannot be listed. The message is the reason for the user. */
 export class NoFunctionTable extends Error {}
+
+/** Returns the result of reading an executable, or the reason why that has failed. */
+export function orReason<Result>(read: () => Result): Result | string {
+  try {
+    return read();
+  } catch (error) {
+    const { message, code } = error as NodeJS.ErrnoException;
+    return error instanceof NoFunctionTable ? message : `cannot be read (${code ?? message})`;
+  }
+}

@@ -1,7 +1,7 @@
 /** Lists the functions of an executable, without those of its language's runtime and standard library. */
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import type { PackageFunctions } from '../../../../harness/results/function-coverage.ts';
-import type { Breakpoint } from './breakpoint-link.ts';
+import type { Breakpoint } from '../breakpoint-link.ts';
 import { cFunctionsOf } from './c-functions.ts';
 import type { ElfFile, ElfSymbol } from './elf-file.ts';
 import { type FunctionEntry, NoFunctionTable } from './function-entry.ts';
@@ -44,7 +44,7 @@ export function checkHasFunctions(elf: ElfFile): void {
     throw new NoFunctionTable('breakpoints would fail the FIPS integrity test');
 }
 
-function entriesOf(elf: ElfFile): readonly FunctionEntry[] {
+export function functionEntriesOf(elf: ElfFile): readonly FunctionEntry[] {
   if (isGo(elf)) return goFunctionsOf(elf);
   const symbols = elf.symbols().filter(({ isFunction }) => isFunction);
   const ofRust = rustFunctionsOf(elf, symbols.filter(isRustSymbol));
@@ -57,7 +57,7 @@ function entriesOf(elf: ElfFile): readonly FunctionEntry[] {
 }
 
 /** Returns undefined outside the code, at a trap, and at a system call, which the supervisor may execute again. */
-function replaceableByteAt(elf: ElfFile, address: number): number | undefined {
+export function replaceableByteAt(elf: ElfFile, address: number): number | undefined {
   const section = elf.sectionAt(address);
   if (!section?.isCode) return undefined;
   const code = elf.bytesOf(section);
@@ -69,7 +69,7 @@ function replaceableByteAt(elf: ElfFile, address: number): number | undefined {
 export function functionTableOf(elf: ElfFile): FunctionTable {
   const starts = new Map<number, FunctionStart>();
   const packages = new Map<string, { isDependency: boolean; startsByName: Map<string, FunctionStart[]> }>();
-  for (const { package: path, isDependency, name, address } of entriesOf(elf)) {
+  for (const { package: path, isDependency, name, address } of functionEntriesOf(elf)) {
     const originalByte = replaceableByteAt(elf, address);
     if (originalByte === undefined) continue;
     const offset = address - elf.entryPoint;

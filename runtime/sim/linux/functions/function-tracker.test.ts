@@ -24,7 +24,7 @@ function built(files, command) {
 async function run(project, script, { tracker, imageFolder, name = 'boot', yieldPoints } = {}) {
   const sharedBoot = imageFolder && new SharedBoot(await routeAlong([new Checkpoint(imageFolder, name)]), new Map());
   const { result, transcript } = await onMachines(1, async (addMachine, world) => {
-    Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot, yieldPoints, breakpointsOf: () => tracker });
+    Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot, yieldPoints, functionTrackerOf: () => tracker });
     const { ended } = addMachine('n1', { project }).sh(script);
     await new Promise((resolve) => world.harness.after(1e9, resolve));
     runAs(undefined, () => branchKernels(world, 2));
@@ -94,7 +94,7 @@ describe.runIf(hasSupervisor && process.arch === 'x64')('function coverage', () 
         ['app.c never'],
         ['app.c at_boot', 'app.c never'],
       ]);
-      expect(maker.executed('app', `${project}/app`).breakpoints).toHaveLength(8);
+      expect(maker.executed('app', `${project}/app`).breakpoints).toHaveLength(1);
 
       await runWith({ imageFolder, name: 'plain' });
       const bytesOf = (name) => statSync(`${imageFolder}/${name}/n1.image`).size;

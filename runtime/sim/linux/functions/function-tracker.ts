@@ -1,19 +1,19 @@
 /** Tracks the functions that one thread's runs of a search have reached. Only the other functions get breakpoints. */
 import { createHash } from 'node:crypto';
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import type { ExecutableReport } from '../../../../harness/results/function-coverage.ts';
-import { type BreakpointOwner, encodeBreakpoints } from './breakpoint-link.ts';
-import { ElfFile } from './elf-file.ts';
-import { NoFunctionTable } from './function-entry.ts';
+import type { Breakpoint } from '../breakpoint-link.ts';
+import { realPathOf } from '../files/resolve-path.ts';
+import { ElfFile, versionOf, withOpenFile } from './elf-file.ts';
+import { orReason } from './function-entry.ts';
 import { checkHasFunctions, type FunctionStart, type FunctionTable, functionTableOf } from './function-table.ts';
 
-class TrackedExecutable {
+export class TrackedExecutable {
   readonly digest: string;
   readonly #table: FunctionTable;
   readonly #startsByOffset = new Map<number, FunctionStart>();
   readonly #reachedBits: Buffer;
-  #breakpoints: Uint8Array | undefined;
+  #breakpoints: readonly Breakpoint[] | undefined;
 
   constructor(digest: string, table: FunctionTable) {
     this.digest = digest;
@@ -22,14 +22,18 @@ class TrackedExecutable {
     this.#reachedBits = Buffer.alloc(Math.ceil(table.functionCount / 8));
   }
 
-  get breakpoints(): Uint8Array {
+  /** Sorted by offset. */
+  get breakpoints(): readonly Breakpoint[] {
     const isUnreached = (index: number): boolean => (this.#reachedBits[index >> 3]! & (1 << (index & 7))) === 0;
-    this.#breakpoints ??= encodeBreakpoints(this.#table.starts.filter(({ functions }) => functions.some(isUnreached)));
+    this.#breakpoints ??= this.#table.starts.filter(({ functions }) => functions.some(isUnreached));
     return this.#breakpoints;
   }
 
+  /** Ignores an offset at which no function starts. */
   reach(offset: number): void {
-    for (const index of this.#startsByOffset.get(offset)!.functions) this.#reachedBits[index >> 3]! |= 1 << (index & 7);
+    const start = this.#startsByOffset.get(offset);
+    if (start === undefined) return;
+    for (const index of start.functions) this.#reachedBits[index >> 3]! |= 1 << (index & 7);
     this.#breakpoints = undefined;
   }
 
@@ -39,14 +43,6 @@ class TrackedExecutable {
   }
 }
 
-/** Identifies a file cheaply. Device numbers differ between machines, and the first page usually has a build ID. */
-function versionOf(fd: number): string {
-  const { size, mtimeMs } = fstatSync(fd);
-  const firstPage = Buffer.alloc(4096);
-  readSync(fd, firstPage, 0, firstPage.length, 0);
-  return `${size} ${mtimeMs} ${createHash('sha1').update(firstPage).digest('hex')}`;
-}
-
 function digestOf(elf: ElfFile): string {
   const hash = createHash('sha1');
   for (const section of elf.sectionsNamed('.text', '.symtab', '.strtab', '.gopclntab'))
@@ -54,16 +50,7 @@ function digestOf(elf: ElfFile): string {
   return hash.digest('hex');
 }
 
-function orReason<Result>(read: () => Result): Result | string {
-  try {
-    return read();
-  } catch (error) {
-    const { message, code } = error as NodeJS.ErrnoException;
-    return error instanceof NoFunctionTable ? message : `cannot be read (${code ?? message})`;
-  }
-}
-
-export class FunctionTracker implements BreakpointOwner {
+export class FunctionTracker {
   readonly #executables: TrackedExecutable[] = [];
   /** A string is the reason why a file has no coverage. */
   readonly #byVersion = new Map<string, TrackedExecutable | string>();
@@ -71,19 +58,20 @@ export class FunctionTracker implements BreakpointOwner {
   readonly #paths = new Map<TrackedExecutable, string>();
   readonly #reasons = new Map<string, string>();
 
-  executed(pathInMachine: string, place: string): ReturnType<BreakpointOwner['executed']> {
-    const path = pathInMachine.replace(/^\/\.host(?=\/)/, '');
+  /**
+   * Returns undefined if the executable has no coverage. Does not throw.
+   *
+   * @param place The path under which this process can open the file.
+   */
+  executed(pathInMachine: string, place: string): TrackedExecutable | undefined {
+    const path = realPathOf(pathInMachine);
     const executable = orReason(() => this.#open(path, place));
     if (typeof executable === 'string') {
       this.#reasons.set(path, executable);
-      return { id: -1, breakpoints: new Uint8Array() };
+      return undefined;
     }
     this.#paths.set(executable, path);
-    return { id: this.#executables.indexOf(executable), breakpoints: executable.breakpoints };
-  }
-
-  reached(id: number, offset: number): void {
-    this.#executables[id]!.reach(offset);
+    return executable;
   }
 
   /** Reports the executables since the last call. It includes the functions of earlier runs, whose reports may have been discarded. */
@@ -96,14 +84,9 @@ export class FunctionTracker implements BreakpointOwner {
   }
 
   #open(path: string, place: string): TrackedExecutable | string {
-    const fd = openSync(place, 'r');
-    try {
-      return getOrInsert(this.#byVersion, `${path} ${versionOf(fd)}`, () =>
-        orReason(() => this.#track(new ElfFile(fd))),
-      );
-    } finally {
-      closeSync(fd);
-    }
+    return withOpenFile(place, (fd) =>
+      getOrInsert(this.#byVersion, `${path} ${versionOf(fd)}`, () => orReason(() => this.#track(new ElfFile(fd)))),
+    );
   }
 
   #track(elf: ElfFile): TrackedExecutable {

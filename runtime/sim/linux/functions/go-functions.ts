@@ -2,9 +2,9 @@
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import type { ElfFile } from './elf-file.ts';
 import type { FunctionEntry } from './function-entry.ts';
-import { goSymbolsOf } from './go-pclntab.ts';
+import { pclntabOf } from './go-pclntab.ts';
 
-type Origin = 'program' | 'dependency' | 'standard';
+export type Origin = 'program' | 'dependency' | 'standard';
 
 export const isGo = (elf: ElfFile): boolean =>
   elf.sectionsNamed('.go.buildinfo', '.note.go.buildid', '.gopclntab').length > 0;
@@ -35,24 +35,30 @@ function classifierOf(buildInfo: string): (path: string) => Origin {
 }
 
 /** Returns undefined for a symbol that belongs to no package. All instances of a generic function get the same name. */
-function splitSymbol(symbol: string): readonly [path: string, name: string] | undefined {
+export function splitSymbol(symbol: string): readonly [path: string, name: string] | undefined {
   if (/^(?:type[:.]|go:|go\.\(|go\.(?:struct|interface) )/.test(symbol)) return undefined;
   const plain = symbol.replace(/\[.*\]/, '');
   const dot = plain.indexOf('.', plain.lastIndexOf('/'));
   return dot === -1 ? undefined : [plain.slice(0, dot).replaceAll('%2e', '.'), plain.slice(dot + 1)];
 }
 
-export function goFunctionsOf(elf: ElfFile): readonly FunctionEntry[] {
+/** Returns a function that gives the origin of a package of the executable. */
+export function packageOriginsOf(elf: ElfFile): (path: string) => Origin {
   const [buildInfo] = elf.sectionsNamed('.go.buildinfo');
   const classify = classifierOf(buildInfo === undefined ? '' : elf.bytesOf(buildInfo).toString('latin1'));
   const origins = new Map<string, Origin>();
+  return (path) => getOrInsert(origins, path, () => classify(path));
+}
+
+export function goFunctionsOf(elf: ElfFile): readonly FunctionEntry[] {
+  const originOf = packageOriginsOf(elf);
   const splits = new Map<string, ReturnType<typeof splitSymbol>>();
   const entries: FunctionEntry[] = [];
-  for (const { name: symbol, address, isInlined } of goSymbolsOf(elf)) {
+  for (const { name: symbol, address, isInlined } of pclntabOf(elf).symbols()) {
     const split = getOrInsert(splits, symbol, () => splitSymbol(symbol));
     if (split === undefined) continue;
     const [path, name] = split;
-    const origin = getOrInsert(origins, path, () => classify(path));
+    const origin = originOf(path);
     if (origin !== 'standard')
       entries.push({ package: path, isDependency: origin === 'dependency', name, address, isInlined });
   }

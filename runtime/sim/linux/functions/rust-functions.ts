@@ -14,6 +14,7 @@ const standardCrates = new Set([
   'std_detect',
   'unwind',
   '__rustc',
+  'test',
 ]);
 
 /** The standard library's dependencies, which a program may also get from Cargo. */
@@ -21,6 +22,7 @@ const bundledCrates = new Set([
   'addr2line',
   'adler',
   'adler2',
+  'getopts',
   'gimli',
   'hashbrown',
   'libc',
@@ -28,6 +30,7 @@ const bundledCrates = new Set([
   'miniz_oxide',
   'object',
   'rustc_demangle',
+  'unicode_width',
 ]);
 
 export const isRustSymbol = ({ name }: ElfSymbol): boolean => /^_R[CMXYNI]|^_ZN.*17h[\da-f]{16}E/.test(name);
@@ -42,7 +45,7 @@ function downloadedCratesOf(elf: ElfFile): ReadonlySet<string> {
 }
 
 /** Removes each pair of angle brackets that `opening` matches at its start, with its contents. */
-function withoutBrackets(name: string, opening: RegExp): string {
+export function withoutBrackets(name: string, opening: RegExp): string {
   const start = name.search(opening);
   if (start === -1) return name;
   let end = name.indexOf('<', start) + 1;

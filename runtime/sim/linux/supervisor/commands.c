@@ -29,6 +29,9 @@ static bool apply_general_command(const struct frame *frame, char *payload) {
     case INTERCEPT:
       intercepted_kinds = first;
       return true;
+    case ADD_BREAKPOINTS:
+      add_breakpoints(first, payload, frame->length);
+      return true;
     case END_STALLS:
       end_stalls();
       return true;
@@ -41,6 +44,7 @@ static bool apply_general_command(const struct frame *frame, char *payload) {
       stall_one_in = second;
       compute_limit_seconds = third;
       forwards_file_changes = payload[0];
+      stall_doublings = payload[1];
       start_spin_timer();
       return true;
     case YIELD_AT:
@@ -60,11 +64,7 @@ static void reply_with_text(const char *text) {
   reply(0, text, strlen(text));
 }
 
-static void reply_with_timers(int program) {
-  char *text;
-  size_t length;
-  FILE *list = open_memstream(&text, &length);
-  if (list == NULL) fail("list the timers");
+static void print_timers(FILE *list, int program) {
   for (const struct thread *thread = threads; thread != NULL; thread = thread->next) {
     bool has_timeout = (thread->wait == AWAITS_EVENT || thread->wait == AWAITS_FUTEX) && thread->wakes_at != NEVER;
     if (thread->program == program && has_timeout && !thread->is_go_monitor) {
@@ -72,6 +72,14 @@ static void reply_with_timers(int program) {
     }
   }
   print_signal_timers(list, program);
+}
+
+static void reply_with_list(void print(FILE *list, int program), int program) {
+  char *text;
+  size_t length;
+  FILE *list = open_memstream(&text, &length);
+  if (list == NULL) fail("make a list");
+  print(list, program);
   fclose(list);
   reply(0, text, length);
   free(text);
@@ -174,7 +182,10 @@ _Noreturn void serve_commands(void) {
         delay_parents(first, second);
         break;
       case LIST_TIMERS:
-        reply_with_timers(first);
+        reply_with_list(print_timers, first);
+        break;
+      case LIST_STACKS:
+        reply_with_list(print_stacks, first);
         break;
       case RUN:
         set_clocks(first, third * MICROSECOND);

@@ -108,5 +108,6 @@ void stall_at_failpoint(struct thread *thread, int64_t duration) {
 void end_stalls(void) {
   for (struct thread *thread = threads; thread != NULL; thread = thread->next) {
     if (thread->is_at_failpoint) wake(thread);
+    shorten_goroutine_stalls(thread);
   }
 }

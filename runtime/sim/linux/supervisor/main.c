@@ -65,7 +65,6 @@ int main(int count, char **arguments) {
     struct frame begin;
     receive_command(&begin);
     share_processor(begin.values[0]);
-    uses_one_shots = begin.values[1] != 0;
     pid_t supervisor = syscall(SYS_clone, CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWIPC | SIGCHLD, 0, 0, 0, 0);
     check(supervisor, "create a PID namespace");
     if (supervisor == 0) supervise();

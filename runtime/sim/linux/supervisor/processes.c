@@ -61,6 +61,7 @@ static void end_process(struct thread *leader, int status) {
   wake_changed_futexes();
   keep_final_times(leader);
   delete_timers(leader, false);
+  forget_goroutine_stalls(leader);
   int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
   if (leader->is_first_process && exit_count < EXITS_MAX) exits[exit_count++] = (struct exit){leader->program, code};
 }
@@ -213,7 +214,7 @@ void adopt_child(struct thread *parent, int event) {
   memcpy(child->settings, parent->settings, sizeof child->settings);
   child->credentials = parent->credentials;
   child->leader->entry_point = parent->leader->entry_point;
-  child->leader->one_shots = parent->leader->one_shots;
+  child->leader->breakpoints = parent->leader->breakpoints;
   parent->has_forked |= !is_sibling;
   await_first_stop(id);
   if (event != PTRACE_EVENT_VFORK) return;
@@ -236,7 +237,8 @@ void prepare_new_image(struct thread *thread) {
   if (thread != leader) remove_thread(thread, 0);
   wake(leader);
   leader->is_in_call = leader->has_changed_registers = false;
-  leader->breakpoint_count = 0;
+  leader->breakpoint_count = leader->stalled_at = 0;
+  forget_goroutine_stalls(leader);
   release_vfork_parent(leader->id);
   wake_changed_futexes();
   delete_timers(leader, true);
@@ -259,7 +261,7 @@ void prepare_new_image(struct thread *thread) {
     if (visible != value) write_memory(leader, entry + 8, &visible, sizeof visible);
   }
   virtualize_processor(leader, vdso);
-  plant_one_shots(leader);
+  plant_breakpoints(leader);
 }
 
 /* The kernel would not report the end of a leader while other threads remain, so the leader exits last. */
@@ -318,7 +320,7 @@ void transfer_threads(void) {
   TRANSFER(threads);
   for (struct thread **link = &threads; *link != NULL; link = &(*link)->next) {
     struct thread *thread = *link = transfer_block(*link, sizeof **link);
-    if (!is_saving) thread->breakpoint_count = 0;
+    if (!is_saving) thread->breakpoint_count = 0, thread->breakpoints = NULL;
     TRANSFER_ARRAY(thread->watched, thread->watched_count);
     for (size_t i = 0; i < thread->watched_count; i++) transfer_descriptor(&thread->watched[i].fd);
   }

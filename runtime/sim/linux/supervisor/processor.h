@@ -50,6 +50,7 @@ void rewind_trap(struct thread *thread);
 /* Sets the registers with which a CALL_INSTRUCTION at the instruction pointer makes a call. */
 void prepare_call_instruction(struct thread *thread, const struct call *call);
 uint64_t stack_pointer(const struct thread *thread);
+uint64_t frame_pointer(const struct thread *thread);
 uint64_t instruction_pointer(const struct thread *thread);
 /* Whether the kernel may still execute or restart a call of the thread. */
 bool is_in_kernel(const struct thread *thread);
@@ -83,6 +84,20 @@ bool is_safe_to_step(const struct thread *thread);
 enum { BREAKPOINTS_MAX = 4 };
 /* Replaces the thread's hardware breakpoints, which let it continue after a stop. Returns false if there are none. */
 bool set_breakpoints(const struct thread *thread, const uint64_t *addresses, int count);
+
+/* Goroutines. */
+
+/* Two functions of Go's runtime, and a breakpoint in its `asyncPreempt`, as distances from the entry point; and that function's frame. */
+struct go_runtime {
+  int64_t enter_syscall, exit_syscall, return_address, frame_bytes;
+};
+/* Called at a point where Go may preempt the goroutine. Returns false if it cannot be stalled without its thread. */
+bool begin_goroutine_stall(struct thread *thread, const struct go_runtime *runtime, int64_t duration, uint64_t stalled_at);
+/* Called at each breakpoint. Returns whether that is a stage of a goroutine's stall. */
+bool continue_goroutine_stall(struct thread *thread);
+/* Ends those stalls of a process at once that have not yet suspended their threads. */
+void shorten_goroutine_stalls(const struct thread *leader);
+void forget_goroutine_stalls(struct thread *leader);
 
 /* Injected code. */
 

@@ -13,9 +13,8 @@ enum {
   /* How far a busy machine may run ahead of the rest of the simulation. */
   QUANTUM = 250 * MICROSECOND,
   SWITCH_ONE_IN = 4,
-  /* A stall lasts up to this long, doubled for a random number of times below STALL_DOUBLINGS. */
+  /* A stall lasts up to this long, doubled for a random number of times below `stall_doublings`. */
   STALL_UNIT = 250 * MICROSECOND,
-  STALL_DOUBLINGS = 6,
   /* The delay of a thread that keeps yielding, polling, or spinning doubles up to this many times. */
   BACKOFF_DOUBLINGS = 10,
   FREE_YIELDS = 4,
@@ -38,7 +37,7 @@ enum {
 /* The time after which the running thread loses its turn at any call. */
 static int64_t turn_end;
 
-SAVED int stall_one_in;
+SAVED int stall_one_in, stall_doublings;
 
 /* Set by a write to a log or to a shared file, to which the simulator must react before the next call. */
 bool ends_step;
@@ -139,7 +138,7 @@ static bool is_preempted(struct thread *thread) {
   if (!traced_call_of(thread->call.number).is_switch_point) return shared->now > turn_end;
   if (random_below(stall_one_in) != 0) return random_below(SWITCH_ONE_IN) == 0;
   thread->wait = STALLED;
-  thread->wakes_at = shared->now + random_below(STALL_UNIT << random_below(STALL_DOUBLINGS));
+  thread->wakes_at = shared->now + random_below(STALL_UNIT << random_below(stall_doublings));
   return true;
 }
 
@@ -172,6 +171,7 @@ static bool advance(struct thread *thread) {
     notice_signals(0);
     return false;
   }
+  if (status == SUSPENDED) return false;
   if (status == SPINNING) {
     int64_t delay = backoff(SPIN_DELAY, thread->consecutive_spins++);
     add_spin_time(delay);

@@ -91,7 +91,7 @@ static uint64_t hash_writable_memory(const struct thread *thread) {
 
 /* Executes one instruction. Returns false if that is not possible, or if it caused a stop, which is put in `status`. */
 bool step(struct thread *thread, int *status) {
-  take_one_shot(thread, instruction_pointer(thread));
+  if (!clear_breakpoint(thread)) return false;
   if (emulate_step(thread)) return true;
   if (!is_safe_to_step(thread)) return false;
   resume(thread, PTRACE_SINGLESTEP);
@@ -180,7 +180,7 @@ static int interrupt(struct thread *thread, int length_max) {
   if (status == GONE || is_group_stop(status)) return status;
   load_registers(thread);
   if (status >> 16 == PTRACE_EVENT_STOP) {
-    return is_in_kernel(thread) || has_pending_one_shot(thread) ? NOT_SPINNING : probe(thread, length_max);
+    return is_in_kernel(thread) || has_pending_trap(thread) ? NOT_SPINNING : probe(thread, length_max);
   }
   // The thread stopped by itself first. The pending interruption must not disturb its call.
   if (status >> 16 == PTRACE_EVENT_SECCOMP) reenter_call(thread);
@@ -225,7 +225,7 @@ static bool enter_call(struct thread *thread) {
   return !is_hidden;
 }
 
-/* Runs the thread's own code. Returns the wait status of its next stop, GONE, or SPINNING. At a call, it sets `thread->call`. */
+/* Runs the thread's own code. Returns the wait status of its next stop, GONE, SPINNING, or SUSPENDED. At a call, it sets `thread->call`. */
 int run_to_next_stop(struct thread *thread) {
   int64_t started = 0, limit = compute_limit_seconds * SECOND;
   int64_t probe_after = (int64_t)(thread->last_spin != 0 ? FIRST_PROBE_AFTER_SPIN : FIRST_PROBE) << thread->vain_probes;
@@ -249,7 +249,8 @@ int run_to_next_stop(struct thread *thread) {
         if (length_max < LOOP_LENGTH_MAX) length_max *= 2;
       } while (!has_seen_spin && probe_after < SECOND_PROBE_MIN);
     }
-    status = pass_one_shot(thread, status);
+    status = pass_breakpoint(thread, status);
+    if (status == SUSPENDED) return status;
     status = count_pass(thread, status, &passes);
     if (status == YIELDED && thread->consecutive_spins >= YIELDS_MAX) report_hang(thread, false, LOOP_AT_YIELD_POINT);
     if (status == YIELDED) return SPINNING;

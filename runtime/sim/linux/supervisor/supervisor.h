@@ -79,9 +79,10 @@ struct thread {
   int pidfd;
   bool is_first_process;
   bool expects_io_signals;
-  /* The address of the executable's entry point, and its one-shot breakpoints or NULL. */
+  /* The address of the executable's entry point, and its breakpoints or NULL. */
   uint64_t entry_point;
-  struct one_shot_table *one_shots;
+  struct breakpoint_table *breakpoints;
+  struct goroutine_stall *goroutine_stalls;
   int64_t process_cpu_time, children_cpu_time;
   /* The number of recent turns that its threads have spent on reading the clock, and the end of the last. */
   int clock_polls;
@@ -108,6 +109,8 @@ struct thread {
   uint64_t last_spin;
   /* The number of yield points for which it has breakpoints. */
   int breakpoint_count;
+  /* The address of a breakpoint at which it has stalled, and whose instruction it has yet to execute, or 0. */
+  uint64_t stalled_at;
   int consecutive_yields;
   /* Whether its last stop has ended a turn in a loop that reads the clock. */
   bool polls_clock;
@@ -127,7 +130,7 @@ struct thread {
   struct call call;
   /* Whether the call has already waited once. Its deadline and progress then still apply. */
   bool is_retry;
-  /* Whether the failpoints have seen the call, and whether one of them is stalling it. */
+  /* Whether the failpoints have seen the call, and whether one of them or a breakpoint is stalling the thread. */
   bool was_intercepted, is_at_failpoint;
   int64_t deadline, timeout;
   bool has_wall_deadline;
@@ -155,8 +158,8 @@ struct thread {
 enum command {
   BEGIN, CONFIGURE, YIELD_AT, REPORT_PATHS, MOUNT, MOUNT_PROJECT, MAKE_READ_ONLY, DEFER_COPIES,
   BECOME_CONTAINER, ENTER_IMAGE, SET_USER, SET_OWNERS, DESCRIBE_FILE, SHARE_PATHS,
-  FOLLOW, INHERIT_TIMES, START, KILL, SIGNAL, PAUSE, DELAY_PARENTS, LIST_TIMERS, SEND, SHUT_DOWN, CLOSE,
-  THROTTLE, BYPASS, SET_STREAM_STATE, INTERCEPT, END_STALLS, RUN, SAVE, RESTORE, END,
+  FOLLOW, INHERIT_TIMES, START, KILL, SIGNAL, PAUSE, DELAY_PARENTS, LIST_TIMERS, LIST_STACKS, SEND, SHUT_DOWN, CLOSE,
+  THROTTLE, BYPASS, SET_STREAM_STATE, INTERCEPT, ADD_BREAKPOINTS, END_STALLS, RUN, SAVE, RESTORE, END,
   READ_MEMORY, WRITE_MEMORY, SET_ARGUMENT, EXECUTE, OPEN_STREAM, CONSUME, ATTACH_STREAM, REPLACE_STREAM,
   TAKE_STREAM_ERROR, IS_STREAM_OPEN, STREAM_INODE, DESCRIBE_THREAD, DESCRIBE_CREDENTIALS, CHANGE_THREAD_SETTING,
   RETURN, PROCEED, WAIT, STALL
@@ -182,6 +185,16 @@ typedef void handler(struct thread *thread);
 /* affinity.c */
 void share_processor(pid_t simulator);
 void start_pinning_process(void);
+
+/* breakpoints.c */
+extern bool has_planted_breakpoints;
+void plant_breakpoints(struct thread *leader);
+bool has_breakpoints(const struct thread *thread);
+void remove_breakpoints(const struct thread *leader);
+void add_breakpoints(int64_t id, void *items, size_t bytes);
+bool clear_breakpoint(const struct thread *thread);
+bool has_pending_trap(const struct thread *thread);
+int pass_breakpoint(struct thread *thread, int status);
 
 /* calls.c */
 /* A call that stops. It is forwarded if it has no handler. */
@@ -454,14 +467,6 @@ void open_named_pipe(struct thread *thread, struct operand operand, const char *
                      int flags);
 handler await_pipe_partner;
 
-/* one-shot-breakpoints.c */
-extern bool uses_one_shots;
-void plant_one_shots(struct thread *leader);
-void remove_one_shots(const struct thread *leader);
-bool take_one_shot(const struct thread *thread, uint64_t address);
-bool has_pending_one_shot(const struct thread *thread);
-int pass_one_shot(struct thread *thread, int status);
-
 /* polls.c */
 handler handle_epoll_wait, handle_poll, handle_ppoll, handle_select, handle_pselect;
 
@@ -507,7 +512,7 @@ long write_random(struct thread *thread, uint64_t address, size_t length);
 handler handle_getrandom;
 
 /* scheduler.c */
-extern int stall_one_in;
+extern int stall_one_in, stall_doublings;
 extern bool ends_step;
 void run_until(int64_t horizon);
 void end_step_soon(void);
@@ -538,8 +543,8 @@ bool has_timer_signal(const struct thread *thread, int timer_id);
 handler handle_io_signal_request, handle_kill, handle_pause, handle_sigtimedwait;
 
 /* spins.c */
-/* A thread that has YIELDED at a yield point is treated as if it were SPINNING. */
-enum { SPINNING = -2, NOT_SPINNING = -4, YIELDED = -5 };
+/* A thread that has YIELDED at a yield point is treated as if it were SPINNING. One that is SUSPENDED already waits. */
+enum { SPINNING = -2, NOT_SPINNING = -4, YIELDED = -5, SUSPENDED = -6 };
 extern int compute_limit_seconds;
 void start_spin_timer(void);
 bool step(struct thread *thread, int *status);
@@ -584,6 +589,7 @@ struct thread_description {
 void keep_final_times(const struct thread *leader);
 struct thread_description describe_thread(pid_t id);
 void change_thread_setting(pid_t id, size_t index, int value);
+void print_stacks(FILE *list, int program);
 
 /* terminals.c */
 bool is_terminal(const struct stat *status);

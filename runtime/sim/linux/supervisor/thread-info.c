@@ -51,6 +51,29 @@ void change_thread_setting(pid_t id, size_t index, int value) {
   if (thread != NULL && index < THREAD_SETTINGS) thread->settings[index] = value;
 }
 
+/* Writes a `stack_header` for each thread of a program, followed by the top of its stack. */
+void print_stacks(FILE *list, int program) {
+  static char stack[65536];
+  for (struct thread *thread = threads; thread != NULL; thread = thread->next) {
+    if (thread->program != program) continue;
+    load_registers(thread);
+    // A read across the end of the stack would fail as a whole.
+    size_t length = 0;
+    for (size_t part = page_bytes - stack_pointer(thread) % page_bytes; length + part <= sizeof stack; part = page_bytes) {
+      if (read_memory(thread, stack_pointer(thread) + length, stack + length, part) != (long)part) break;
+      length += part;
+    }
+    struct stack_header {
+      double id, process, call, instruction_pointer, stack_pointer, frame_pointer, length;
+    } header = {
+      thread->id, thread->leader->id, thread->is_in_call ? thread->call.number : -1,
+      instruction_pointer(thread), stack_pointer(thread), frame_pointer(thread), length,
+    };
+    fwrite(&header, sizeof header, 1, list);
+    fwrite(stack, length, 1, list);
+  }
+}
+
 void transfer_final_times(void) {
   TRANSFER_ARRAY(ended, ended_count);
 }

@@ -71,6 +71,8 @@ export abstract class SimulatedDisk implements NodeDisk {
   keepsAllFiles = false;
   /** Whether the disk must distinguish the node's data from the files that it had at its first start. */
   tracksData = false;
+  /** If set, it replaces the random duration of a sync. */
+  fixedSyncNs: number | undefined;
   #initialPaths: ReadonlySet<string> | undefined;
   /** The functions that kill the machine's programs when the power fails. */
   readonly onPowerFailure = new Set<() => void>();
@@ -149,7 +151,8 @@ export abstract class SimulatedDisk implements NodeDisk {
    */
   beginSync({ now, world, timing }: Incarnation, isPristine = false): number {
     const durationNs =
-      (isPristine ? pristineSyncNs : syncLatency.sample(timing)) + Math.round(this.disk.delayMs * nsPerMs);
+      (this.fixedSyncNs ?? (isPristine ? pristineSyncNs : syncLatency.sample(timing))) +
+      Math.round(this.disk.delayMs * nsPerMs);
     if (--this.#syncsUntilTrigger === 0) world.at(now + Math.floor(0.9 * durationNs), world.harness, this.#onTrigger);
     return durationNs;
   }

@@ -28,6 +28,8 @@ export class OneWayLink {
   isBlocked = false;
   lossPercent = 0;
   delay: Delay | undefined;
+  /** The longest further delay of a packet, if this is a machine's link to itself. */
+  loopbackDelayNsMax = 0;
   bitsPerSecond: number | undefined;
   /** The time at which the queue of the rate limit is empty. */
   idleAtNs = 0;
@@ -52,7 +54,7 @@ export class OneWayLink {
   /** Returns the time at which a packet that is sent at `now` arrives, unless it is lost or the rate is limited. */
   arrivalOf(now: number): number {
     const [from, to, { random, delay }] = [this.#from, this.#to, this];
-    if (from === to) return now + loopbackNs;
+    if (from === to) return now + loopbackNs + (this.loopbackDelayNsMax && random.below(this.loopbackDelayNsMax));
     const clients = from.world.harness.machine;
     if (from === clients || to === clients) return now + clientLatency.sample(random);
     const jitterUs = Math.round(1000 * (delay?.jitterMs ?? 0));
@@ -97,6 +99,8 @@ export class OneWayLink {
 export class Links implements PodNetwork, Proxies {
   /** A write of up to this size always arrives in one piece. */
   unsplitBytesMax = 1;
+  /** Whether an address outside the cluster leads to the sender's own machine, instead of ending the run. */
+  isEveryAddressLocal = false;
   /** The connections that wait to be reset because a response was lost. */
   readonly silenced = new Set<() => void>();
   gates: SimulatedGates | undefined;
@@ -149,7 +153,8 @@ export class Links implements PodNetwork, Proxies {
 
   /** Like `resolve`, but a host outside the cluster ends the run. */
   resolveOrRefuse(from: Incarnation, address: string): Machine {
-    return this.resolve(from.machine, address) ?? refuseHost(from, 'contacted', address);
+    const machine = this.resolve(from.machine, address) ?? (this.isEveryAddressLocal ? from.machine : undefined);
+    return machine ?? refuseHost(from, 'contacted', address);
   }
 
   /** The names of all machines, for /etc/hosts. */

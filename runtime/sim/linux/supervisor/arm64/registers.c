@@ -77,6 +77,10 @@ uint64_t stack_pointer(const struct thread *thread) {
   return thread->registers.user.sp;
 }
 
+uint64_t frame_pointer(const struct thread *thread) {
+  return thread->registers.user.regs[29];
+}
+
 uint64_t instruction_pointer(const struct thread *thread) {
   return thread->registers.user.pc;
 }

@@ -39,7 +39,7 @@ void save_machine(const char *path) {
   create_image(path);
   for (const struct thread *thread = threads; thread != NULL; thread = thread->next) {
     if (thread->is_stopped) refuse_state("a process that a signal has stopped");
-    if (thread == thread->leader) remove_one_shots(thread);
+    if (thread == thread->leader) remove_breakpoints(thread);
   }
   open_tree_for_transfer();
   transfer_supervisor();
@@ -66,7 +66,7 @@ void restore_machine(const char *path) {
   finish_tree();
   close_image();
   for (struct thread *thread = threads; thread != NULL; thread = thread->next) {
-    if (thread == thread->leader) plant_one_shots(thread);
+    if (thread == thread->leader) plant_breakpoints(thread);
   }
   start_spin_timer();
 }

@@ -77,7 +77,7 @@ static bool is_own_page(uint64_t entry) {
 /* Clears the page map's entries for code that equals its file again, as it does once its breakpoints are removed. */
 static void skip_original_code(const struct mapping *mapping, int memory, uint64_t base, uint64_t *entries, size_t count) {
   static char page[PAGE_BYTES_MAX], original[PAGE_BYTES_MAX];
-  if (!uses_one_shots || mapping->kind != MAPPED_FILE || mapping->protection != (PROT_READ | PROT_EXEC)) return;
+  if (!has_planted_breakpoints || mapping->kind != MAPPED_FILE || mapping->protection != (PROT_READ | PROT_EXEC)) return;
   int file = open(files.items[mapping->source].name, O_RDONLY);
   ssize_t length = page_bytes;
   for (size_t i = 0; i < count; i++) {

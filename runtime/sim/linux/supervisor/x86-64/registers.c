@@ -60,6 +60,10 @@ uint64_t stack_pointer(const struct thread *thread) {
   return thread->registers.rsp;
 }
 
+uint64_t frame_pointer(const struct thread *thread) {
+  return thread->registers.rbp;
+}
+
 uint64_t instruction_pointer(const struct thread *thread) {
   return thread->registers.rip;
 }

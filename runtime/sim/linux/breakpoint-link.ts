@@ -1,33 +1,70 @@
-/** The simulator's side of ../supervisor/one-shot-breakpoints.c. */
-import type { Link } from '../checkpoint/tape.ts';
-import { events, FrameBuffer, frameBytes, headerBytes, payloadBytesAt, readFrame, writeFrame } from '../frames.ts';
+/** The simulator's side of supervisor/breakpoints.c. */
+import type { Link } from './checkpoint/tape.ts';
+import {
+  events,
+  FrameBuffer,
+  frameBytes,
+  headerBytes,
+  payloadBytesAt,
+  readFrame,
+  type Values,
+  writeFrame,
+} from './frames.ts';
 
 export interface Breakpoint {
   /** The distance from the executable's entry point. */
   readonly offset: number;
   readonly originalByte: number;
+  /** Whether its visits may be counted, or may stall a thread. Otherwise only the first one is reported. */
+  readonly isCounted?: boolean;
+}
+
+/** A thread's arrival at a breakpoint. */
+export interface Visit {
+  readonly executableId: number;
+  readonly offset: number;
+  /** The time on the machine's monotonic clock. */
+  readonly monotonicNs: number;
+  readonly programId: number;
+  /** Whether the machine has no other thread. */
+  readonly isAlone: boolean;
+}
+
+export interface VisitDecision {
+  /** Whether further visits are reported. */
+  readonly stays: boolean;
+  readonly stallNs?: number | undefined;
+  /** A `go_runtime`, with which only the goroutine stalls. */
+  readonly goRuntime?: Uint8Array | undefined;
 }
 
 /** Chooses the breakpoints of a machine. Its methods are called outside the simulation, and must not throw. */
 export interface BreakpointOwner {
   /**
-   * Returns a number for an executable, and the result of `encodeBreakpoints`.
+   * Returns a number for an executable, and its breakpoints.
    *
    * @param place The path under which this process can open the file.
    */
-  executed(path: string, place: string): { readonly id: number; readonly breakpoints: Uint8Array };
-  reached(id: number, offset: number): void;
+  executed(path: string, place: string): { readonly id: number; readonly breakpoints: readonly Breakpoint[] };
+  reached(visit: Visit): VisitDecision;
 }
 
-/** The size of `struct one_shot`. */
+export const noBreakpoints: BreakpointOwner = {
+  executed: () => ({ id: 0, breakpoints: [] }),
+  reached: () => ({ stays: false }),
+};
+
+/** The size of `struct breakpoint`. */
 const breakpointBytes = 8;
 
-/** The breakpoints must be sorted by offset. */
-export function encodeBreakpoints(breakpoints: readonly Breakpoint[]): Uint8Array {
+/** If several breakpoints have the same offset, the last one counts. */
+export function encodeBreakpoints(all: readonly Breakpoint[]): Uint8Array {
+  const breakpoints = [...new Map(all.map((each) => [each.offset, each])).values()].sort((a, b) => a.offset - b.offset);
   const view = new DataView(new ArrayBuffer(breakpoints.length * breakpointBytes));
-  breakpoints.forEach(({ offset, originalByte }, index) => {
+  breakpoints.forEach(({ offset, originalByte, isCounted }, index) => {
     view.setInt32(index * breakpointBytes, offset, true);
     view.setUint8(index * breakpointBytes + 4, originalByte);
+    view.setUint8(index * breakpointBytes + 5, isCounted ? 1 : 0);
   });
   return new Uint8Array(view.buffer);
 }
@@ -74,17 +111,19 @@ export class BreakpointLink implements Link {
   #answer(): void {
     const { type, values, payload } = readFrame(scratch, 0);
     if (type === 'reached') {
-      this.#owner.reached(values[0], values[1]);
-      this.#send(0);
+      const [executableId, offset, monotonicNs] = values;
+      const details = { programId: payload.readDoubleLE(0), isAlone: payload.readDoubleLE(8) === 1 };
+      const { stays, stallNs, goRuntime } = this.#owner.reached({ executableId, offset, monotonicNs, ...details });
+      this.#send([Number(stays), stallNs ?? 0], goRuntime);
     } else {
       const place = `${this.#machine.root}/proc/${values[0]}/exe`;
       const { id, breakpoints } = this.#owner.executed(payload.toString(), place);
-      this.#send(id, breakpoints);
+      this.#send([id], encodeBreakpoints(breakpoints));
     }
   }
 
-  #send(value: number, payload?: Uint8Array): void {
+  #send(values: Values, payload?: Uint8Array): void {
     scratch.reserve(frameBytes(payload?.length ?? 0));
-    this.#link.write(scratch.bytes.subarray(0, writeFrame(scratch, 0, 'proceed', [value], payload)));
+    this.#link.write(scratch.bytes.subarray(0, writeFrame(scratch, 0, 'proceed', values, payload)));
   }
 }

@@ -1,0 +1,56 @@
+/** `ftest explore --suite`. */
+import { type GivenOptions, libraryOptions } from '../../engine/options/table.ts';
+import type { ProgressEvent } from '../../engine/progress.ts';
+import { exploreSuite } from '../../engine/suite/explore-suite.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import type { SuiteProgress } from '../../harness/suite/results.ts';
+import { displayText, plural } from '../../history/display.ts';
+import { renderSuite } from '../../reports/suite/suite-terminal.ts';
+import { headlineOf, testNamer } from '../../reports/suite/suite-text.ts';
+import { type ExitCode, exitCodeOf } from '../exit.ts';
+import { withoutWorkflowCommands } from '../terminal/annotations.ts';
+import { reportToGithub } from '../terminal/github.ts';
+import { printJson, printProgress, Transcript } from '../terminal/output.ts';
+import { inTerminal } from '../terminal/session.ts';
+import { terminal } from '../terminal/terminal.ts';
+
+const progressEveryMs = 10_000;
+
+const describeProgress = ({ runs, tests, testsReached, testsFailed }: SuiteProgress): string =>
+  `${plural(runs, 'run')}; ${testsReached} of ${plural(tests, 'test')} reached, ${testsFailed} with a failure`;
+
+export async function exploreSuiteCommand(
+  args: readonly string[],
+  options: GivenOptions<'explore'> & { readonly suite: string },
+): Promise<ExitCode> {
+  if (args.length > 0)
+    throw BadInput.conflict(
+      `--suite takes no target, but ${displayText(args[0]!)} follows it: put the whole command in quotes, as in --suite 'go test ./...'`,
+    );
+  let printedAtMs: number | undefined;
+  const onEvent = (event: ProgressEvent): void => {
+    if (event.type !== 'suite' || options.quiet) return;
+    printedAtMs ??= performance.now();
+    if (performance.now() - printedAtMs < progressEveryMs) return;
+    printedAtMs = performance.now();
+    printProgress(describeProgress(event.progress));
+  };
+  const results = await inTerminal(
+    (controls) => exploreSuite({ ...libraryOptions('explore', options), suite: options.suite, ...controls }),
+    'stopping and reporting the results so far; press Ctrl-C again to quit immediately',
+    onEvent,
+  );
+  const transcript = new Transcript(options.json);
+  transcript.write(withoutWorkflowCommands(renderSuite(results, terminal().columns)));
+  if (options.json) printJson(results);
+  const { valid, reason, tests } = results;
+  const nameOf = testNamer(results);
+  const messages = tests.flatMap((test) => test.findings.map((finding) => `${nameOf(test)} ${headlineOf(finding)}`));
+  const code = exitCodeOf(valid);
+  await reportToGithub(code, () => ({
+    valid,
+    results: transcript.texts,
+    problems: (messages.length > 0 ? messages : [reason ?? '']).map((message) => ({ message })),
+  }));
+  return code;
+}

@@ -1,0 +1,91 @@
+/** Gives the search of a suite its verdict, and stores it with a file for each finding. */
+import { join } from 'node:path';
+import type { TestSearch } from '../../explore/suite/test-search.ts';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { shellWord } from '../../harness/diagnostics/shell-word.ts';
+import { describeUnmodelled, UnmodelledFeatures } from '../../harness/results/unmodelled.ts';
+import { withSecretsMasked } from '../../harness/secrets/secrets.ts';
+import { describeTest, type SuiteFinding, type SuiteResults, type TestResult } from '../../harness/suite/results.ts';
+import { verdictOfSuite } from '../../harness/suite/verdict.ts';
+import { fileName, replaceFile } from '../../reports/store/store.ts';
+import { findingsFolder } from '../../reports/store/stored-search.ts';
+import { createSuiteFolder, writeSuiteSearch } from '../../reports/store/stored-suite.ts';
+import { renderSuiteJunit } from '../../reports/suite/suite-junit.ts';
+import { headlineOf } from '../../reports/suite/suite-text.ts';
+import type { NativeSuite } from '../../runtime/real/suite/native-suite.ts';
+import type { Options } from '../options/table.ts';
+import type { Session } from '../progress.ts';
+import { build, version } from '../version.ts';
+import { formatSuiteFinding } from './finding-file.ts';
+
+interface FinishedSearch {
+  readonly suite: NativeSuite;
+  readonly command: string;
+  readonly searches: readonly TestSearch[];
+  readonly results: readonly TestResult<SuiteFinding>[];
+  readonly seed: number;
+  readonly startedAt: string;
+  readonly options: Options<'explore'>;
+  readonly session: Session;
+}
+
+const nameLengthMax = 80;
+
+export const replayCommandOf = (file: string, suite: string): string =>
+  `ftest replay ${shellWord(file)} --suite ${shellWord(suite)}`;
+
+function storeFindings({ suite, command, results }: FinishedSearch, folder: string): readonly TestResult[] {
+  const names = new Set<string>();
+  return results.map(({ test, findings, ...result }) => {
+    const stem = fileName(test.name || test.program)
+      .replace(/^[._]+/, '')
+      .slice(0, nameLengthMax);
+    const stored = findings.map((finding) => {
+      let name = stem;
+      for (let number = 2; names.has(name.toLowerCase()); number++) name = `${stem}-${number}`;
+      names.add(name.toLowerCase());
+      const file = join(folder, findingsFolder, `${name}.yaml`);
+      const kept = { ...finding, suite: command, test, build: suite.programs.get(test.program)!.digest };
+      replaceFile(file, formatSuiteFinding(kept, `${describeTest(test)} ${headlineOf(finding)}`));
+      return { ...finding, file, reproduce: asTyped(replayCommandOf(file, command)) };
+    });
+    return { test, ...result, findings: stored };
+  });
+}
+
+/** A shell or another tool on the way to a test is of no interest if that test has places. */
+function withoutPlacesIn(searches: readonly TestSearch[]): SuiteResults['withoutPlaces'] {
+  const unstalled = searches.filter(({ planner }) => planner.places.length === 0);
+  const reasons = new Map(unstalled.flatMap(({ withoutPlaces }) => Object.entries(withoutPlaces)));
+  return [...reasons].map(([path, reason]) => ({ path, reason }));
+}
+
+export async function concludeSuite(search: FinishedSearch): Promise<SuiteResults> {
+  const { suite, searches, seed, startedAt, options, session } = search;
+  const path = createSuiteFolder(options.store, seed, startedAt);
+  const tests = storeFindings(search, path);
+  const features = new UnmodelledFeatures();
+  for (const { harmlessFeatures } of searches) features.add(...harmlessFeatures.all);
+  const unmodelled = describeUnmodelled(features.all).map((text) =>
+    text.replace(/ on test| Use a real runtime.*/g, ''),
+  );
+  const results: SuiteResults = withSecretsMasked({
+    ...verdictOfSuite(tests, suite.omissions),
+    suite: search.command,
+    seed,
+    runs: tests.reduce((sum, { runs }) => sum + runs, 0),
+    tests,
+    withoutPlaces: withoutPlacesIn(searches),
+    warnings: [...suite.omissions, ...suite.warnings, ...unmodelled],
+    path,
+    ...(options.report && { report: join(path, 'index.html') }),
+  });
+  const stored = { results, startedAt, commandLine: session.commandLine, versions: { ftest: version, build } };
+  writeSuiteSearch(path, stored);
+  replaceFile(join(path, 'junit.xml'), renderSuiteJunit(results));
+  if (results.report !== undefined) {
+    const { renderSuitePage } = await import('../../reports/suite/suite-page.ts');
+    replaceFile(results.report, renderSuitePage(stored));
+  }
+  return results;
+}

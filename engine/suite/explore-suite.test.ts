@@ -1,0 +1,173 @@
+/** Runs `explore --suite` and `replay` on the projects in testing/, each of which has correct and faulty tests. */
+import { execFileSync, spawn } from 'node:child_process';
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { program } from '../../cli/testing/ftest.ts';
+import { ftestHere, rejection } from '../../cli/testing/here.ts';
+import { sized } from '../../dev/testing/cases.ts';
+import { closedPort } from '../../dev/testing/closed-port.ts';
+import { mentioning } from '../../dev/testing/error-with.ts';
+import { findProgram } from '../../runtime/installed.ts';
+import { hasSupervisor } from '../../runtime/sim/linux/testing/machines.ts';
+import { folderWith } from '../../targets/real/databases/testing/target.ts';
+
+const rounds = sized(40, 1000);
+const has = (name) => findProgram(name) !== undefined;
+const shell = (cwd, command) => execFileSync('sh', ['-c', command], { cwd, encoding: 'utf8' });
+
+function projectOf(language) {
+  const project = folderWith({});
+  cpSync(fileURLToPath(new URL(`testing/${language}`, import.meta.url)), project, { recursive: true });
+  return project;
+}
+
+const filesOf = (project) => readdirSync(project, { recursive: true }).filter((path) => !path.startsWith('store'));
+
+async function ftestIn(cwd, ...args) {
+  const ended = await ftestHere([...args, '--json'], { cwd, oneCore: true });
+  return { ...ended, ...(ended.stdout !== '' && JSON.parse(ended.stdout)) };
+}
+
+async function explore(project, suite, count = rounds, ...args) {
+  const results = await ftestIn(project, 'explore', '--suite', suite, '--seed', '1', '--rounds', `${count}`, ...args);
+  expect(results.tests, results.stderr).toBeDefined();
+  return { ...results, byName: Object.fromEntries(results.tests.map((each) => [each.test.name, each])) };
+}
+
+const passed = { status: 'passed', runs: rounds, failures: 0 };
+
+/** Matches a test whose first finding repeats, and has a single stall in this function. */
+const flaky = (needs, name, fields = {}) => ({
+  status: 'flaky',
+  findings: [{ needs, repeatsExactly: true, variation: { stalls: [{ place: { function: name } }] }, ...fields }],
+});
+
+const waitsOf = ({ findings: [{ threads }] }) => threads.map(({ frames: [{ file, line }] }) => `${file}:${line}`);
+
+describe.runIf(hasSupervisor && process.arch === 'x64')(
+  'explore --suite',
+  { timeout: sized(300_000, 3_600_000) },
+  () => {
+    test.runIf(has('go'))(
+      'explains each kind of test in Go, and replays a failure before and after its fix',
+      async () => {
+        const project = projectOf('go');
+        const files = filesOf(project);
+        const { code, byName, path } = await explore(project, 'go test ./...');
+        expect(code).toBe(1);
+        expect(byName).toMatchObject({
+          TestCorrectWithdrawal: passed,
+          TestCorrectTransfer: passed,
+          TestCorrectTimeout: passed,
+          TestCorrectCollection: passed,
+          TestCorrectEcho: passed,
+          TestFaultyWithdrawal: flaky('order', expect.stringMatching(/^bank\.\(\*Account\)/), {
+            output: mentioning('the balance is -100'),
+            evidence: { without: { failures: 0 } },
+          }),
+          TestFaultyTransfer: flaky('order', 'bank.move', { ending: 'deadlock' }),
+          TestFaultyTimeout: { status: 'flaky', findings: [{ needs: 'delay' }] },
+          TestBroken: { status: 'always-fails', findings: [] },
+          TestNeedsLinux: { status: 'fails-only-in-simulator', findings: [] },
+          TestSkipped: { status: 'skipped' },
+        });
+        expect(waitsOf(byName.TestFaultyTransfer)).toEqual([
+          'bank/bank_test.go:18',
+          'bank/bank.go:49',
+          'bank/bank.go:49',
+        ]);
+        expect(filesOf(project)).toEqual(files);
+        expect(readFileSync(join(project, path, 'index.html'), 'utf8')).toContain('bank/bank.go:49');
+
+        const [{ file }] = byName.TestFaultyWithdrawal.findings;
+        const replay = async () =>
+          (await ftestIn(project, 'replay', file, '--suite', 'go test ./bank', '--runs', '20')).findings[0];
+        expect(await replay()).toMatchObject({ valid: false, runs: 1, failure: { isIdentical: true } });
+        const source = readFileSync(join(project, 'bank/bank.go'), 'utf8');
+        writeFileSync(join(project, 'bank/bank.go'), `// All lines have moved.\n\n${source}`);
+        expect(await replay()).toMatchObject({ valid: false, failure: { isIdentical: false } });
+        const fixed = source.replace(
+          'Lock()\n\ta.balance -= amount',
+          'Lock()\n\tif a.balance >= amount { a.balance -= amount }',
+        );
+        writeFileSync(join(project, 'bank/bank.go'), fixed);
+        expect(await replay()).toMatchObject({ valid: true, runs: 21 });
+      },
+    );
+
+    test.runIf(has('cargo'))('explains a race and a deadlock in Rust', async () => {
+      const project = projectOf('rust');
+      const files = filesOf(project);
+      const { byName } = await explore(project, 'cargo test');
+      expect(byName).toMatchObject({
+        'tests::correct_tickets': passed,
+        'tests::correct_swaps': passed,
+        'tests::faulty_tickets': flaky('order', 'tickets::take_ticket_in_two_steps'),
+        'tests::faulty_swaps': flaky('order', 'tickets::swap', { ending: 'deadlock' }),
+        'tests::ignored': { status: 'skipped' },
+      });
+      expect(waitsOf(byName['tests::faulty_swaps']).slice(-2)).toEqual(['src/lib.rs:16', 'src/lib.rs:16']);
+      expect(filesOf(project)).toEqual(files);
+    });
+
+    test('explains a lost signal in optimized C, and passes its correct version', async () => {
+      const project = projectOf('c');
+      shell(project, 'cc -O2 -g -pthread -o correct queue.c && cc -O2 -g -pthread -DFAULTY -o faulty queue.c');
+      expect(await explore(project, './correct')).toMatchObject({ code: 0, valid: true, tests: [passed] });
+      const { code, tests } = await explore(project, './faulty');
+      expect([code, tests[0].status, waitsOf(tests[0])]).toEqual([1, 'flaky', ['queue.c:21']]);
+      expect(tests[0].findings).toMatchObject([{ ending: 'deadlock', threads: [{ state: 'in pthread_cond_wait' }] }]);
+    });
+
+    test('runs any other command as one test, with the variables that it needs, and without a network', async () => {
+      const script =
+        'import os, socket\nos.environ["HOME_TOWN"]\nassert socket.socket().connect_ex(("192.0.2.1", 80)) != 0';
+      const project = folderWith({ 'check.py': script });
+      process.env.HOME_TOWN = 'Oslo';
+      onTestFinished(() => delete process.env.HOME_TOWN);
+      const { valid, tests, withoutPlaces } = await explore(project, '/usr/bin/python3 -S check.py', 3);
+      expect({ valid, tests }).toMatchObject({ valid: true, tests: [{ status: 'passed', runs: 3, places: 0 }] });
+      expect(withoutPlaces).toContainEqual({ path: mentioning('python'), reason: mentioning('Python') });
+    });
+
+    test('lists a test that the simulator cannot run', async () => {
+      const project = folderWith({
+        'queue.c': '#include <sys/msg.h>\nint main() { return msgctl(-1, IPC_STAT, 0) + 1; }',
+      });
+      shell(project, 'cc -o queue queue.c');
+      expect(await explore(project, './queue', 5)).toMatchObject({
+        code: 2,
+        tests: [{ status: 'unsupported', runs: 0, reason: mentioning('msgctl') }],
+      });
+    });
+
+    test.runIf(has('redis-server'))('has the same results with the workers of a queue', async () => {
+      const project = projectOf('c');
+      shell(project, 'cc -g -pthread -DFAULTY -o faulty queue.c');
+      const port = await closedPort();
+      const url = `redis://127.0.0.1:${port}`;
+      const server = spawn('redis-server', ['--port', `${port}`, '--bind', '127.0.0.1', '--save', '']);
+      await new Promise((resolve) => server.stdout.on('data', (text) => /Ready to accept/.test(text) && resolve()));
+      const args = [fileURLToPath(program), 'worker', url, '--suite', './faulty', '--workers', '1'];
+      const worker = spawn(process.execPath, args, { cwd: project, stdio: 'ignore' });
+      onTestFinished(() => [worker, server].forEach((each) => void each.kill('SIGKILL')));
+      const countsOf = ({ tests: [{ runs, failures, findings }] }) => [runs, failures, findings[0].variation];
+      expect(countsOf(await explore(project, './faulty', 12, '--queue', url))).toEqual(
+        countsOf(await explore(project, './faulty', 12)),
+      );
+    });
+
+    test.runIf(has('go'))('refuses a suite that does not build, and options that do not apply', async () => {
+      const project = folderWith({ 'go.mod': 'module broken', 'a_test.go': 'package broken\nfunc (' });
+      const attempt = (...args) => ftestHere(['explore', ...args], { cwd: project, oneCore: true });
+      expect(await attempt('--suite', 'go test')).toMatchObject(rejection('invalid-value', 'a_test.go'));
+      expect(await attempt('--suite', 'go', 'test')).toMatchObject(rejection('conflict', 'quotes'));
+      expect(await attempt('--suite', 'go test', '--nemesis', 'kill')).toMatchObject(
+        rejection('conflict', '--nemesis'),
+      );
+      expect(await attempt('raft', '--max-delay', '1')).toMatchObject(rejection('conflict', '--max-delay'));
+    });
+  },
+);

@@ -1,0 +1,65 @@
+/** Shares the workers between the tests of a suite, so that a slow test cannot take the time of the others. */
+import type { PerformTest } from '../../explore/suite/test-search.ts';
+import type { TestRunner } from './built-suite.ts';
+
+interface Account {
+  usedMs: number;
+  /** The duration of its last run, which is charged in advance for the next. */
+  lastMs: number;
+  readonly waiting: (() => void)[];
+}
+
+export class FairTurns {
+  readonly #runner: TestRunner;
+  readonly #closed: AbortSignal;
+  readonly #cancelled: AbortSignal;
+  readonly #accounts: Account[] = [];
+  #running = 0;
+
+  /**
+   * @param closed Keeps further runs from starting.
+   * @param cancelled Also ends those in flight.
+   */
+  constructor(runner: TestRunner, closed: AbortSignal, cancelled: AbortSignal) {
+    this.#runner = runner;
+    this.#closed = closed;
+    this.#cancelled = cancelled;
+  }
+
+  /** Returns the function with which one test performs its runs. The test that has used the least time has the next turn. */
+  open(): PerformTest {
+    const account: Account = { usedMs: 0, lastMs: 0, waiting: [] };
+    this.#accounts.push(account);
+    return async (run) => {
+      await new Promise<void>((resolve) => {
+        account.waiting.push(resolve);
+        this.#startNext();
+      });
+      const [beganMs, chargedMs] = [performance.now(), account.lastMs];
+      try {
+        return this.#closed.aborted ? undefined : await this.#runner.run(run, this.#cancelled);
+      } catch (error) {
+        if (this.#cancelled.aborted) return undefined;
+        throw error;
+      } finally {
+        account.lastMs = performance.now() - beganMs;
+        account.usedMs += account.lastMs - chargedMs;
+        this.#running--;
+        // The test must first be able to ask for its next runs.
+        setImmediate(() => this.#startNext());
+      }
+    };
+  }
+
+  #startNext(): void {
+    while (this.#running < this.#runner.width) {
+      let next: Account | undefined;
+      for (const each of this.#accounts)
+        if (each.waiting.length > 0 && (next === undefined || each.usedMs < next.usedMs)) next = each;
+      if (next === undefined) return;
+      next.usedMs += next.lastMs;
+      this.#running++;
+      next.waiting.shift()!();
+    }
+  }
+}

@@ -1,0 +1,160 @@
+/** Shrinks a test's failure to the fewest and shortest stalls, and tests whether they are its cause. */
+import type { FailureRate, SuiteFinding } from '../../harness/suite/results.ts';
+import {
+  delayKinds,
+  isFailure,
+  isOnlyOrder,
+  type Stall,
+  type TestRun,
+  type Variation,
+} from '../../harness/suite/test-run.ts';
+import { type FinishedRun, failureKeyOf, type PerformTest, withFiredStalls } from './test-search.ts';
+import { orderStallMs } from './variations.ts';
+
+type Change = Partial<Pick<Variation, 'stalls' | 'delays'>>;
+
+const stallMsMin = 0.125;
+
+/** Any change shifts the rest of a run, so the same seed may pass by chance. These many others are tried too. */
+const otherSeeds = { usual: 2, forOrder: 8, forEvidence: 10 };
+
+const seedsAfter = (seed: number, count: number, offset: number): readonly number[] =>
+  Array.from({ length: count }, (_, index) => (seed + offset + index) % 2 ** 31);
+
+class Shrinker {
+  best: FinishedRun;
+  isOutOfTime = false;
+  readonly #perform: PerformTest;
+  readonly #key: string;
+
+  constructor(failure: FinishedRun, perform: PerformTest) {
+    this.best = { ...failure, run: { ...failure.run, takesCensus: false } };
+    this.#perform = perform;
+    this.#key = failureKeyOf(failure.outcome);
+  }
+
+  async shrink(): Promise<void> {
+    await this.#tryOnlyOrder();
+    await this.#removeDelays();
+    await this.#removeStalls();
+    for (let index = 0; index < this.#stalls.length; index++) await this.#narrowSeries(index);
+    await this.#tryOnlyOrder();
+    for (let index = 0; index < this.#stalls.length; index++) await this.#shorten(index);
+    await this.#shortenDelays();
+  }
+
+  get #stalls(): readonly Stall[] {
+    return this.best.run.stalls;
+  }
+
+  async #tryOnlyOrder(): Promise<void> {
+    const isShort = this.#stalls.every(({ timeMs }) => timeMs <= orderStallMs);
+    if (isShort && Object.keys(this.best.run.delays).length === 0) return;
+    const stalls = this.#stalls.map((stall) => ({ ...stall, timeMs: Math.min(stall.timeMs, orderStallMs) }));
+    await this.#accepts({ stalls, delays: {} }, otherSeeds.forOrder);
+  }
+
+  async #removeDelays(): Promise<void> {
+    for (const kind of delayKinds) {
+      const { [kind]: removed, ...delays } = this.best.run.delays;
+      if (removed !== undefined) await this.#accepts({ delays });
+    }
+  }
+
+  /** Removes ever smaller groups. The last stall goes only if the same seed fails without it, because it may make a rare failure likely. */
+  async #removeStalls(): Promise<void> {
+    for (let size = this.#stalls.length; size > 0; size = size === 1 ? 0 : Math.ceil(size / 2)) {
+      for (let start = 0; start < this.#stalls.length; ) {
+        const stalls = this.#stalls.toSpliced(start, size);
+        if (!(await this.#accepts({ stalls }, stalls.length === 0 ? 0 : otherSeeds.usual))) start += size;
+      }
+    }
+  }
+
+  async #narrowSeries(index: number): Promise<void> {
+    for (let stall = this.#stalls[index]; stall !== undefined && stall.count > 1; stall = this.#stalls[index]) {
+      const half = Math.floor(stall.count / 2);
+      const isNarrower =
+        (await this.#acceptsStall(index, { count: half })) ||
+        (await this.#acceptsStall(index, { skip: stall.skip + half, count: stall.count - half })) ||
+        (await this.#acceptsStall(index, { count: stall.count - 1 }, 0)) ||
+        (await this.#acceptsStall(index, { skip: stall.skip + 1, count: stall.count - 1 }, 0));
+      if (!isNarrower) return;
+    }
+  }
+
+  async #shorten(index: number): Promise<void> {
+    const timeMs = (): number => this.#stalls[index]?.timeMs ?? 0;
+    if (timeMs() <= stallMsMin || (await this.#acceptsStall(index, { timeMs: stallMsMin }, 0))) return;
+    while (timeMs() > stallMsMin && (await this.#acceptsStall(index, { timeMs: timeMs() / 2 })));
+  }
+
+  async #shortenDelays(): Promise<void> {
+    for (const kind of delayKinds) {
+      const halved = (): Change => ({ delays: { ...this.best.run.delays, [kind]: this.best.run.delays[kind]! / 2 } });
+      while ((this.best.run.delays[kind] ?? 0) > orderStallMs && (await this.#accepts(halved())));
+    }
+  }
+
+  #acceptsStall(index: number, fields: Partial<Stall>, seedCount?: number): Promise<boolean> {
+    return this.#accepts({ stalls: this.#stalls.with(index, { ...this.#stalls[index]!, ...fields }) }, seedCount);
+  }
+
+  /** Returns whether the changed run fails in the same way. It is then the best one. */
+  async #accepts(change: Change, seedCount = otherSeeds.usual): Promise<boolean> {
+    const { seed } = this.best.run;
+    for (const seeds of [[seed], seedsAfter(seed, seedCount, 1)]) {
+      const runs = this.isOutOfTime ? [] : seeds.map((each) => ({ ...this.best.run, ...change, seed: each }));
+      const outcomes = await Promise.all(runs.map((run) => this.#perform(run)));
+      this.isOutOfTime ||= outcomes.includes(undefined);
+      const index = outcomes.findIndex((each) => each && isFailure(each) && failureKeyOf(each) === this.#key);
+      if (index === -1) continue;
+      this.best = withFiredStalls({ run: runs[index]!, outcome: outcomes[index]! });
+      return true;
+    }
+    return false;
+  }
+}
+
+/** Returns undefined if the time is over. */
+async function rateOf(run: TestRun, key: string, perform: PerformTest): Promise<FailureRate | undefined> {
+  // These seeds have had no part in the shrinking.
+  const seeds = seedsAfter(run.seed, otherSeeds.forEvidence, 1000);
+  const outcomes = await Promise.all(seeds.map((seed) => perform({ ...run, seed })));
+  if (outcomes.includes(undefined)) return undefined;
+  return {
+    runs: seeds.length,
+    failures: outcomes.filter((each) => isFailure(each!) && failureKeyOf(each!) === key).length,
+  };
+}
+
+/**
+ * @param performInTime Makes the experiments, which end with the time for shrinking.
+ * @param perform Makes the repetition, which ends only with an interrupt.
+ */
+export async function shrinkFailure(
+  failure: FinishedRun,
+  performInTime: PerformTest,
+  perform: PerformTest,
+): Promise<SuiteFinding> {
+  const shrinker = new Shrinker(failure, performInTime);
+  await shrinker.shrink();
+  const { run, outcome } = shrinker.best;
+  const { test, seed, stalls, delays, takesCensus, listsThreads, ...settings } = run;
+  const repeated = await perform({ ...run, listsThreads: true });
+  const repeatsExactly = repeated && repeated.digest === outcome.digest;
+  const { ending, reason, symptom, output, threads, digest } = repeatsExactly ? repeated! : outcome;
+  const isVaried = stalls.length + Object.keys(delays).length > 0;
+  const key = failureKeyOf(outcome);
+  const varied = isVaried ? await rateOf(run, key, performInTime) : undefined;
+  const plain = varied && (await rateOf({ ...run, stalls: [], delays: {} }, key, performInTime));
+  return {
+    needs: !isVaried ? 'seed' : isOnlyOrder(run) ? 'order' : 'delay',
+    ...{ ending, reason, symptom, output, threads, digest },
+    variation: { seed, stalls, delays },
+    settings,
+    isShrunk: !shrinker.isOutOfTime,
+    ...(repeatsExactly !== undefined && { repeatsExactly }),
+    ...(varied && plain && { evidence: { with: varied, without: plain } }),
+  };
+}

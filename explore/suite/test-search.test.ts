@@ -1,0 +1,138 @@
+/** Tests the decisions about a test on scripted outcomes. */
+import { expect, test } from 'vitest';
+import { mentioning } from '../../dev/testing/error-with.ts';
+import { stalledMsOf } from '../../harness/suite/test-run.ts';
+import { verdictOfSuite } from '../../harness/suite/verdict.ts';
+import { searchAround } from './recheck.ts';
+import { shrinkFailure } from './shrink-failure.ts';
+import { TestSearch } from './test-search.ts';
+import { resultOf } from './test-status.ts';
+
+const placeAt = (name, line = 1) => ({ function: name, file: 'a.go', line, position: 'before a select' });
+const settings = { seed: 1, dayMs: 0, delayMsMax: 32, runsMax: 60, batchMax: 8 };
+const failed = { ending: 'failed', reason: 'exited with code 1' };
+
+/** `decide` returns the fields in which a run differs from one that passes. */
+function scripted(decide, places = ['read', 'write', 'close'].map((name) => placeAt(name))) {
+  const runs = [];
+  const reached = places.map((place) => ({ place, visitsAlone: 0, timesNs: [1, 2, 3] }));
+  const perform = async (run) => {
+    runs.push(run);
+    const passing = {
+      ending: 'passed',
+      reason: '',
+      symptom: '',
+      output: '',
+      simulatedMs: 5,
+      threads: [],
+      unmodelled: [],
+    };
+    const census = run.takesCensus && { census: { places: reached, withoutPlaces: {} } };
+    return { ...passing, hits: run.stalls.map(({ count }) => count), digest: `${run.seed}`, ...census, ...decide(run) };
+  };
+  return { runs, perform, search: new TestSearch({ program: '.', name: 'Test' }, settings, perform) };
+}
+
+async function resultFor(decide, nativeCodes = []) {
+  const { search, perform, runs } = scripted(decide);
+  await search.search();
+  const searched = [...runs];
+  const result = await resultOf(search, {
+    shrink: (failure) => shrinkFailure(failure, perform, perform),
+    withThreads: ({ run }) => perform(run),
+    runNatively: async () => nativeCodes.shift(),
+  });
+  return { ...result, searched };
+}
+
+const stalledAt = ({ stalls }, name, visit) =>
+  stalledMsOf(
+    stalls
+      .filter(({ place, skip, count }) => place.function === name && visit >= skip && visit < skip + count)
+      .map((stall) => ({ ...stall, count: 1 })),
+  );
+
+test('a test that never fails passes, and no run stalls for longer than the limit', async () => {
+  const { searched, ...result } = await resultFor(() => ({}));
+  expect(result).toMatchObject({ status: 'passed', runs: 60, places: 3 });
+  expect(Math.max(...searched.map(({ stalls }) => stalledMsOf(stalls)))).toBe(32);
+});
+
+test('a race shrinks to its one visit and the shortest stall, which other seeds confirm', async () => {
+  const { findings } = await resultFor((run) => stalledAt(run, 'write', 1) > 0 && failed);
+  expect(findings).toMatchObject([
+    {
+      needs: 'order',
+      variation: { stalls: [{ place: placeAt('write'), skip: 1, count: 1, timeMs: 0.125 }], delays: {} },
+      evidence: { with: { failures: 10 }, without: { failures: 0 } },
+      repeatsExactly: true,
+    },
+  ]);
+});
+
+test.each([
+  ['a long stall', (run) => stalledAt(run, 'read', 0) >= 3],
+  ['many short stalls', ({ stalls }) => stalledMsOf(stalls) >= 1.5],
+  ['a slow disk', ({ delays }) => delays.diskMs >= 0.5],
+])('a failure that needs %s is not called a race', async (_, fails) => {
+  expect((await resultFor((run) => fails(run) && failed)).findings).toMatchObject([{ needs: 'delay' }]);
+});
+
+test('a failure that depends only on the seed blames no stall', async () => {
+  const { findings } = await resultFor(({ seed }) => seed % 7 === 0 && failed);
+  expect(findings).toMatchObject([{ needs: 'seed', variation: { stalls: [] } }]);
+});
+
+test('a failure that does not repeat says so', async () => {
+  let count = 0;
+  const { findings } = await resultFor((run) => stalledAt(run, 'write', 0) > 0 && { ...failed, digest: `${count++}` });
+  expect(findings).toMatchObject([{ repeatsExactly: false }]);
+});
+
+test.each([
+  ['always-fails', [1, 1, 1]],
+  ['always-fails', [null]],
+  ['fails-only-in-simulator', [1, 0]],
+  ['not-reached', [undefined]],
+])('a test that never passes is %s if Linux gives %j', async (status, codes) => {
+  expect(await resultFor(() => failed, codes)).toMatchObject({ status, findings: [] });
+});
+
+test('a failure is not a finding if only failing runs used something that is not modelled', async () => {
+  const unmodelled = [{ node: 'test', process: 'app', feature: 'the socket option X', error: 'EINVAL' }];
+  const fails = (run) => stalledAt(run, 'close', 0) > 0;
+  expect(await resultFor((run) => fails(run) && { ...failed, unmodelled })).toMatchObject({
+    status: 'fails-only-in-simulator',
+    reason: mentioning('the socket option X'),
+  });
+  expect(await resultFor((run) => ({ ...(fails(run) && failed), unmodelled }))).toMatchObject({ status: 'flaky' });
+});
+
+test('a test with an aborted run has not passed', async () => {
+  const aborted = { ending: 'aborted', reason: 'made the system call msgget' };
+  expect(await resultFor(({ seed }) => seed % 9 === 0 && aborted)).toMatchObject({ status: 'unsupported' });
+});
+
+test('a test keeps the environment and the yield points that it needs', async () => {
+  const { searched, status } = await resultFor(({ inheritsEnvironment, yieldAt }) =>
+    yieldAt === undefined ? { ending: 'aborted', yieldAt: ['0x10'] } : !inheritsEnvironment && { ending: 'skipped' },
+  );
+  expect([status, searched.at(-1)]).toMatchObject(['passed', { inheritsEnvironment: true, yieldAt: ['0x10'] }]);
+});
+
+test('a test without a finished run is not reached, which makes the suite unknown', async () => {
+  const result = await resultOf(new TestSearch({ program: '.', name: 'Test' }, settings, async () => undefined), {});
+  expect(result.status).toBe('not-reached');
+  expect(verdictOfSuite([result, { status: 'passed' }], []).valid).toBe('unknown');
+  expect(verdictOfSuite([{ status: 'skipped' }], []).valid).toBe('unknown');
+  expect(verdictOfSuite([{ status: 'passed' }], ['a package did not build']).valid).toBe('unknown');
+  expect(verdictOfSuite([{ status: 'passed' }, { status: 'skipped' }], []).valid).toBe(true);
+});
+
+test('a stored stall moves to the nearest place of its function, and a function that has gone is named', async () => {
+  const stalls = ['write', 'removed'].map((name) => ({ place: placeAt(name, 10), skip: 2, count: 1, timeMs: 0.125 }));
+  const fails = (run) => run.stalls.some(({ place, skip }) => place.line === 14 && skip === 2);
+  const { search } = scripted((run) => fails(run) && failed, [placeAt('write', 3), placeAt('write', 14)]);
+  expect(await searchAround(search, { seed: 1, stalls, delays: {} }, { dayMs: 0 })).toEqual(['removed']);
+  expect(search.all).toEqual({ runs: 2, failures: 1 });
+});

@@ -1,0 +1,113 @@
+/**
+ * Chooses the stalls and delays of a test's runs. Stalls are only at places that an earlier run has reached while other threads existed,
+ * and every such place gets its turn before any gets another.
+ */
+import { type CodePlace, entryPosition, placeNameOf, type ReachedPlace } from '../../harness/recording/code-places.ts';
+import {
+  censusVisitsMax,
+  type Delays,
+  type Stall,
+  shortestTimerMs,
+  type Variation,
+} from '../../harness/suite/test-run.ts';
+import type { Random } from '../../harness/support/random.ts';
+
+/** Long enough for the other threads to get far ahead, and for a few exchanges on loopback. */
+export const orderStallMs = shortestTimerMs / 2;
+
+/** The longest delays, unless the limit of a run is lower. */
+const delaysMsMax = { threadsMs: 8, loopbackMs: 2, diskMs: 8 };
+
+/** A run has up to this many stalls, or one for each so many places of a large test. */
+const stallsPerRun = { usual: 6, placesPerStall: 24, max: 48 };
+
+export const plainVariation = (seed: number): Variation => ({ seed, stalls: [], delays: {} });
+
+export class VariationPlanner {
+  readonly #random: Random;
+  readonly #delayMsMax: number;
+  readonly #reached = new Map<string, ReachedPlace>();
+  /** The places whose turn is still to come. */
+  #deck: ReachedPlace[] = [];
+  /** The simulated duration of the test. */
+  #durationMs = 0;
+
+  /** @param delayMsMax The limit for all stalls of a run together, and for each delay. */
+  constructor(random: Random, delayMsMax: number) {
+    this.#random = random;
+    this.#delayMsMax = delayMsMax;
+  }
+
+  get places(): readonly ReachedPlace[] {
+    return [...this.#reached.values()];
+  }
+
+  learn(places: readonly ReachedPlace[], durationMs: number | undefined): void {
+    this.#durationMs ||= durationMs ?? 0;
+    for (const reached of places) {
+      const name = placeNameOf(reached.place);
+      if (reached.timesNs.length > (this.#reached.get(name)?.timesNs.length ?? 0)) this.#reached.set(name, reached);
+    }
+  }
+
+  next(): Variation {
+    const random = this.#random;
+    const seed = random.below(2 ** 31);
+    const hasPlaces = this.#reached.size > 0;
+    if (random.chance(1, hasPlaces ? 10 : 3)) return plainVariation(seed);
+    const { usual, placesPerStall, max } = stallsPerRun;
+    const countMax = Math.min(max, Math.max(usual, Math.floor(this.#reached.size / placesPerStall)));
+    const places = hasPlaces ? Array.from({ length: random.between(1, countMax) }, () => this.#nextPlace()) : [];
+    const delays = !hasPlaces || random.chance(1, 6) ? this.#chooseDelays() : {};
+    return { seed, stalls: this.stallsAt(places), delays };
+  }
+
+  /** Half of the results have only stalls that change the order. */
+  stallsAt(places: readonly ReachedPlace[]): readonly Stall[] {
+    const random = this.#random;
+    const mayBeLong = random.chance(1, 2);
+    let budgetMs = this.#delayMsMax;
+    return places.flatMap((reached) => {
+      if (budgetMs < orderStallMs) return [];
+      const timeMs = mayBeLong ? this.#chooseDuration(budgetMs) : orderStallMs;
+      const visits = this.#chooseVisits(reached, Math.floor(budgetMs / timeMs / 2));
+      budgetMs -= visits.count * timeMs;
+      return { place: reached.place, ...visits, timeMs };
+    });
+  }
+
+  /** Synchronization is likelier to matter than the entry of a function, so it gets two turns. */
+  #nextPlace(): ReachedPlace {
+    const turnsOf = ({ position }: CodePlace): number => (position === entryPosition ? 1 : 2);
+    if (this.#deck.length === 0)
+      this.#deck = this.#random.shuffle(this.places.flatMap((each) => Array(turnsOf(each.place)).fill(each)));
+    return this.#deck.pop()!;
+  }
+
+  /** Returns `orderStallMs`, doubled a random number of times. */
+  #chooseDuration(limitMs: number): number {
+    const doublingsMax = 31 - Math.clz32(Math.max(1, limitMs / orderStallMs));
+    return orderStallMs * 2 ** this.#random.between(0, doublingsMax);
+  }
+
+  /** Chooses one visit, or a series of them, which acts like a sleep in the source. The census has seen only the first visits of a hot place. */
+  #chooseVisits({ visitsAlone, timesNs }: ReachedPlace, countMax: number): Omit<Stall, 'place' | 'timeMs'> {
+    const random = this.#random;
+    const visits = timesNs.length;
+    const isHot = visits >= censusVisitsMax;
+    const isSeries = visits > 1 && countMax > 1 && random.chance(1, 4);
+    const count = isSeries ? Math.min(countMax, isHot ? 2 * visits : visits) : 1;
+    if (isHot && this.#durationMs >= 1 && random.chance(1, 2))
+      return { afterMs: random.below(Math.floor(8 * this.#durationMs)) / 8, skip: random.below(4), count };
+    const isFirst = isSeries || random.chance(1, 3);
+    return { skip: visitsAlone + (isFirst ? 0 : random.below(isHot ? 4 * visits : visits)), count };
+  }
+
+  #chooseDelays(): Delays {
+    const random = this.#random;
+    const chosen = Object.entries(delaysMsMax).filter(([kind]) => random.chance(kind === 'threadsMs' ? 3 : 1, 4));
+    return Object.fromEntries(
+      chosen.map(([kind, maxMs]) => [kind, this.#chooseDuration(Math.min(maxMs, this.#delayMsMax))]),
+    );
+  }
+}

@@ -1,0 +1,226 @@
+/**
+ * Runs one of a project's own tests on a supervised machine.
+ *
+ * Fault model: only the order of threads and the run's stalls and delays vary. No call fails, and no packet is lost. Every address is the
+ * machine's own, and all changes to files stay in its memory.
+ */
+import { createHash } from 'node:crypto';
+import { constants } from 'node:os';
+import { ProgramHung } from '../../../../harness/diagnostics/failures.ts';
+import { placeNameOf } from '../../../../harness/recording/code-places.ts';
+import { frameworks, symptomIn } from '../../../../harness/suite/frameworks.ts';
+import { argumentsFor, withoutVolatile } from '../../../../harness/suite/test-command.ts';
+import {
+  censusVisitsMax,
+  type Ending,
+  type TestOutcome,
+  type TestProgram,
+  type TestRun,
+  type WaitingThread,
+} from '../../../../harness/suite/test-run.ts';
+import { displayMs } from '../../../../history/display.ts';
+import { nsPerMs } from '../../../../history/time-units.ts';
+import { storeEntriesOf } from '../../../disk/store-entries.ts';
+import { NativeDisk } from '../../linux/files/disk.ts';
+import type { HostRoot } from '../../linux/files/host-root.ts';
+import { kernelsOf, usualStalls } from '../../linux/kernel.ts';
+import { defaultEnvironment } from '../../linux/launch.ts';
+import { SupervisorFailed } from '../../linux/launcher.ts';
+import { waitingThreadsOf } from '../../linux/places/thread-stacks.ts';
+import { type NativeLaunch, NativeProgram } from '../../linux/program.ts';
+import { withRuntimeDefaults } from '../../linux/runtime-defaults.ts';
+import { transcriptOf } from '../../linux/transcript.ts';
+import { Machine } from '../../machine/incarnation.ts';
+import { linksOf } from '../../machine/network/links.ts';
+import { runAs } from '../../machine/running.ts';
+import { unmodelledFeaturesOf } from '../../machine/unmodelled.ts';
+import type { World } from '../../machine/world.ts';
+import { simulate } from '../simulate.ts';
+import { goroutinesIn } from './goroutine-dump.ts';
+import { KeptOutput } from './kept-output.ts';
+
+const machineName = 'test';
+
+/** A sync without a delay is as fast as on a good disk. */
+const fastSyncNs = 100_000;
+
+/** The unit of the supervisor's own stalls. */
+const callStallMs = 0.25;
+
+/** The clock starts within this hour of its day, so that no test crosses midnight, and generators that it seeds vary. */
+const startOfDayMs = { min: 11 * 3_600_000, max: 12 * 3_600_000 };
+
+/** The simulated time in which a Go program must print its goroutines. */
+const dumpNs = 10_000 * nsPerMs;
+
+type Verdict = Pick<TestOutcome, 'ending' | 'reason' | 'threads'>;
+
+const toNs = (ms: number): number => Math.round(ms * nsPerMs);
+
+function describeExit(code: number): string {
+  const signal = Object.entries(constants.signals).find(([, number]) => number === code - 128)?.[0];
+  return signal === undefined ? `exited with code ${code}` : `was ended by ${signal}`;
+}
+
+class SimulatedTest {
+  readonly #world: World;
+  readonly #program: TestProgram;
+  readonly #run: TestRun;
+  readonly #output: KeptOutput;
+  readonly #disk: NativeDisk;
+  readonly #hits: number[];
+
+  constructor(world: World, program: TestProgram, run: TestRun, output: KeptOutput) {
+    const { threadsMs = callStallMs, loopbackMs = 0, diskMs } = run.delays;
+    this.#world = world;
+    this.#program = program;
+    this.#run = run;
+    this.#output = output;
+    this.#hits = run.stalls.map(() => 0);
+    world.wallClock.startMs = run.dayMs + world.randomStream('start').between(startOfDayMs.min, startOfDayMs.max);
+    const doublings = Math.max(0, 31 - Math.clz32(threadsMs / callStallMs));
+    Object.assign(world.stateOf(kernelsOf), { yieldPoints: run.yieldAt, randomStalls: { ...usualStalls, doublings } });
+    const machine = new Machine(world, machineName, '10.0.0.1');
+    const links = world.stateOf(linksOf);
+    links.add(machine, []);
+    links.isEveryAddressLocal = true;
+    links.between(machine, machine).loopbackDelayNsMax = toNs(loopbackMs);
+    this.#disk = new NativeDisk(machine, false);
+    this.#disk.fixedSyncNs = diskMs === undefined ? fastSyncNs : toNs(diskMs);
+  }
+
+  async perform(): Promise<TestOutcome> {
+    const world = this.#world;
+    const { places } = this.#disk.kernel;
+    if (this.#run.takesCensus) places.beginCensus(censusVisitsMax, true);
+    this.#armStalls();
+    const hash = createHash('sha1');
+    let exited = (_: number): void => {};
+    const exit = new Promise<number>((resolve) => (exited = resolve));
+    const running = new NativeProgram(this.#disk, {
+      ...runAs(undefined, () => this.#launch()),
+      output: (_, bytes) => {
+        hash.update(bytes);
+        this.#output.add(bytes);
+      },
+      exited,
+    });
+    running.endInput();
+    const code = await Promise.race([exit, this.#after(toNs(this.#run.limitMs))]);
+    const simulatedMs = world.now / nsPerMs;
+    // The times of the steps depend on the simulator's other events, such as the arming of a stall that never fires.
+    const calls =
+      world
+        .stateOf(transcriptOf)
+        .finish()
+        ?.steps.map((step) => step[2]) ?? [];
+    const digest = hash.copy().update(calls.join(''), 'latin1').digest('hex');
+    const verdict = code === undefined ? await this.#examineHang(running, exit) : this.#verdictOf(code);
+    const output = verdict.ending === 'passed' ? '' : this.#output.text;
+    return {
+      ...verdict,
+      symptom: verdict.ending === 'failed' ? symptomIn(output) : '',
+      output,
+      simulatedMs,
+      hits: this.#hits,
+      digest,
+      unmodelled: world.stateOf(unmodelledFeaturesOf).all,
+      ...(this.#run.takesCensus && { census: places.census }),
+    };
+  }
+
+  #after(ns: number): Promise<undefined> {
+    return new Promise((resolve) => this.#world.harness.after(ns, () => resolve(undefined)));
+  }
+
+  #armStalls(): void {
+    for (const [index, { place, afterMs, skip, count, timeMs }] of this.#run.stalls.entries()) {
+      const arm = (): void =>
+        this.#disk.kernel.places.arm({
+          place: placeNameOf(place),
+          skip,
+          count,
+          stallNs: toNs(timeMs),
+          appliesTo: () => true,
+          onHit: () => this.#hits[index]!++,
+        });
+      if (afterMs === undefined) arm();
+      else this.#world.harness.after(toNs(afterMs), arm);
+    }
+  }
+
+  /** Must be called outside the simulation. */
+  #launch(): NativeLaunch {
+    const { file, cwd, variables } = this.#program;
+    const { kernel } = this.#disk;
+    const root = kernel.root as HostRoot;
+    const store = this.#world.stateOf(storeEntriesOf);
+    const inherited = withoutVolatile(this.#run.inheritsEnvironment ? process.env : { PATH: process.env.PATH });
+    const env = { HOSTNAME: machineName, ...defaultEnvironment, ...inherited, ...variables, PWD: cwd };
+    root.exposeMentioned([process.cwd(), cwd, file, ...Object.values(env)].join(' '));
+    for (const project of [process.cwd(), cwd]) root.addProject(project, store);
+    if (variables.CARGO_TARGET_TMPDIR !== undefined) root.allowWrites(variables.CARGO_TARGET_TMPDIR, store);
+    return withRuntimeDefaults({ file, args: argumentsFor(this.#program, this.#run.test.name), cwd, env }, kernel);
+  }
+
+  #verdictOf(code: number): Verdict {
+    const { framework } = this.#program;
+    const verdict = (ending: Ending, reason: string, threads: readonly WaitingThread[] = []): Verdict => ({
+      ending,
+      reason,
+      threads,
+    });
+    const { text } = this.#output;
+    if (code === 0) {
+      const wasSkipped = framework !== 'command' && frameworks[framework].wasSkipped(text, this.#run.test.name);
+      return wasSkipped ? verdict('skipped', 'skipped itself') : verdict('passed', '');
+    }
+    if (/^fatal error: all goroutines are asleep/m.test(text))
+      return verdict('deadlock', 'deadlocked', goroutinesIn(text));
+    if (/^panic: test timed out after/m.test(text)) return verdict('hang', 'reached its timeout', goroutinesIn(text));
+    return verdict('failed', describeExit(code));
+  }
+
+  async #examineHang(running: NativeProgram, exit: Promise<number>): Promise<Verdict> {
+    const { kernel } = this.#disk;
+    const ending = kernel.isIdle
+      ? ({ ending: 'deadlock', reason: 'deadlocked' } as const)
+      : ({ ending: 'hang', reason: `did not end within ${displayMs(this.#run.limitMs)} of simulated time` } as const);
+    if (this.#program.framework === 'go') {
+      running.deliverSignal(constants.signals.SIGQUIT);
+      await Promise.race([exit, this.#after(dumpNs)]);
+      return { ...ending, threads: goroutinesIn(this.#output.text) };
+    }
+    if (!this.#run.listsThreads) return { ...ending, threads: [] };
+    const stacks = running.listStacks();
+    return { ...ending, threads: runAs(undefined, () => waitingThreadsOf(stacks, kernel.root.path)) };
+  }
+}
+
+/** A run that the simulator cannot finish is `aborted`. Throws only if the machine cannot run native programs at all. */
+export async function runTest(program: TestProgram, run: TestRun): Promise<TestOutcome> {
+  const output = new KeptOutput();
+  let hasMachine = false;
+  try {
+    return await simulate(run.seed, async (world) => {
+      const test = new SimulatedTest(world, program, run, output);
+      hasMachine = true;
+      return test.perform();
+    });
+  } catch (error) {
+    if (!hasMachine && !(error instanceof SupervisorFailed)) throw error;
+    return {
+      ending: 'aborted',
+      // The advice of the simulator's refusals is about targets.
+      reason: (error as Error).message.replace(/^test /, '').replace(/: use a real runtime.*/s, ''),
+      symptom: '',
+      output: output.text,
+      simulatedMs: 0,
+      hits: run.stalls.map(() => 0),
+      digest: '',
+      threads: [],
+      unmodelled: [],
+      ...(error instanceof ProgramHung && error.yieldAt && { yieldAt: error.yieldAt }),
+    };
+  }
+}
