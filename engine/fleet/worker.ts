@@ -1,6 +1,7 @@
 /** Takes blocks of work from a queue and runs them on this machine's threads. */
 import { once } from 'node:events';
 import { availableParallelism, hostname } from 'node:os';
+import { withSecretsMasked } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import type { WorkerReply } from '../../harness/support/worker-pool.ts';
@@ -115,7 +116,7 @@ function createBlockRunner(
     const limitMs = isTrial || 'run' in request ? trialMsMax : requestMsMax;
     const timeout = AbortSignal.timeout(limitMs);
     try {
-      if ('run' in request) return { answer: await suite!.run(request.run, timeout) };
+      if ('run' in request) return { answer: withSecretsMasked(await suite!.run(request.run, timeout)) };
       if ('spec' in request) {
         const job = { ...request, spec: withPaths(request.spec, block, paths) };
         // Every phase of a run in real time has its own time limit.

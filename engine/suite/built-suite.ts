@@ -1,6 +1,6 @@
 /** A suite that has been built on this machine, with the threads that simulate its tests. */
 import { availableParallelism } from 'node:os';
-import { registerCommand } from '../../harness/secrets/secrets.ts';
+import { registerCommand, registerEnvironment } from '../../harness/secrets/secrets.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import type { TestOutcome, TestRun } from '../../harness/suite/test-run.ts';
 import { startPool } from '../../harness/support/worker-pool.ts';
@@ -30,10 +30,12 @@ export async function withBuiltSuite<Result>(
     );
   if (setting.command.trim() === '') throw SpecError.missingValue("--suite needs a command, such as 'go test ./...'");
   registerCommand(setting.command);
+  registerEnvironment(process.env);
   // The threads load the simulator while the suite is built.
   const pool = startPool<TestRequest, TestOutcome>(builtFile('engine/suite/suite-worker.js'), workers);
   try {
     const native = await NativeSuite.build(setting);
+    for (const { variables } of native.programs.values()) registerEnvironment(variables);
     return await work({
       native,
       width: workers,

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { TestSearch } from '../../explore/suite/test-search.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
-import { describeUnmodelled, UnmodelledFeatures } from '../../harness/results/unmodelled.ts';
+import { describeUse, UnmodelledFeatures } from '../../harness/results/unmodelled.ts';
 import { withSecretsMasked } from '../../harness/secrets/secrets.ts';
 import { describeTest, type SuiteFinding, type SuiteResults, type TestResult } from '../../harness/suite/results.ts';
 import { verdictOfSuite } from '../../harness/suite/verdict.ts';
@@ -66,9 +66,7 @@ export async function concludeSuite(search: FinishedSearch): Promise<SuiteResult
   const tests = storeFindings(search, path);
   const features = new UnmodelledFeatures();
   for (const { harmlessFeatures } of searches) features.add(...harmlessFeatures.all);
-  const unmodelled = describeUnmodelled(features.all).map((text) =>
-    text.replace(/ on test| Use a real runtime.*/g, ''),
-  );
+  const unmodelled = new Set(features.all.map((use) => `a test ${describeUse(use)}`));
   const results: SuiteResults = withSecretsMasked({
     ...verdictOfSuite(tests, suite.omissions),
     suite: search.command,

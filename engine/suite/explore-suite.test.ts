@@ -13,7 +13,7 @@ import { findProgram } from '../../runtime/installed.ts';
 import { hasSupervisor } from '../../runtime/sim/linux/testing/machines.ts';
 import { folderWith } from '../../targets/real/databases/testing/target.ts';
 
-const rounds = sized(40, 1000);
+const rounds = sized(60, 1000);
 const has = (name) => findProgram(name) !== undefined;
 const shell = (cwd, command) => execFileSync('sh', ['-c', command], { cwd, encoding: 'utf8' });
 
@@ -38,10 +38,14 @@ async function explore(project, suite, count = rounds, ...args) {
 
 const passed = { status: 'passed', runs: rounds, failures: 0 };
 
-/** Matches a test whose first finding repeats, and has a single stall in this function. */
+const stallIn = (name) => expect.objectContaining({ place: expect.objectContaining({ function: name }) });
+
+/** Matches a test with one finding, which repeats, and has a stall in this function. */
 const flaky = (needs, name, fields = {}) => ({
   status: 'flaky',
-  findings: [{ needs, repeatsExactly: true, variation: { stalls: [{ place: { function: name } }] }, ...fields }],
+  findings: [
+    { needs, repeatsExactly: true, variation: { stalls: expect.arrayContaining([stallIn(name)]) }, ...fields },
+  ],
 });
 
 const waitsOf = ({ findings: [{ threads }] }) => threads.map(({ frames: [{ file, line }] }) => `${file}:${line}`);
@@ -132,6 +136,28 @@ describe.runIf(hasSupervisor && process.arch === 'x64')(
       expect(withoutPlaces).toContainEqual({ path: mentioning('python'), reason: mentioning('Python') });
     });
 
+    test('finds a race in code that is hot before the first thread starts, and masks the secrets in its output', async () => {
+      const source = `#include <pthread.h>
+        #include <stdio.h>
+        #include <stdlib.h>
+        int total;
+        void *add(void *unused) { int old = total; total = old + 1; return unused; }
+        int main() {
+          pthread_t thread;
+          for (int i = 0; i < 1000; i++) add(0);
+          pthread_create(&thread, 0, add, 0), add(0), pthread_join(thread, 0);
+          puts(getenv("API_TOKEN"));
+          return total != 1002;
+        }`;
+      const project = folderWith({ 'sum.c': source });
+      shell(project, 'cc -g -pthread -o sum sum.c');
+      process.env.API_TOKEN = 'f00dfeedc0ffee42';
+      onTestFinished(() => delete process.env.API_TOKEN);
+      const { tests, stdout } = await explore(project, './sum');
+      expect(tests).toMatchObject([flaky('order', 'add')]);
+      expect(stdout).not.toContain(process.env.API_TOKEN);
+    });
+
     test('lists a test that the simulator cannot run', async () => {
       const project = folderWith({
         'queue.c': '#include <sys/msg.h>\nint main() { return msgctl(-1, IPC_STAT, 0) + 1; }',
@@ -154,8 +180,8 @@ describe.runIf(hasSupervisor && process.arch === 'x64')(
       const worker = spawn(process.execPath, args, { cwd: project, stdio: 'ignore' });
       onTestFinished(() => [worker, server].forEach((each) => void each.kill('SIGKILL')));
       const countsOf = ({ tests: [{ runs, failures, findings }] }) => [runs, failures, findings[0].variation];
-      expect(countsOf(await explore(project, './faulty', 12, '--queue', url))).toEqual(
-        countsOf(await explore(project, './faulty', 12)),
+      expect(countsOf(await explore(project, './faulty', 30, '--queue', url))).toEqual(
+        countsOf(await explore(project, './faulty', 30)),
       );
     });
 

@@ -125,6 +125,7 @@ async function examineTests(
   const limitMs = shrinkForMs ?? (rounds === undefined ? shrinkMs : Number.POSITIVE_INFINITY);
   const performFor = (ms: number): PerformTest => new FairTurns(suite, withDeadline(signal, ms), interrupted).open();
   const examinerOf = ({ test }: TestSearch): Examiner => ({
+    doubt: suite.native.lostFiles,
     shrink: (failure) => shrinkFailure(failure, performFor(limitMs), perform),
     withThreads: ({ run }) => perform({ ...run, listsThreads: true }),
     runNatively: (nativeLimitMs) =>

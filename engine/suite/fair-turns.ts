@@ -1,5 +1,6 @@
 /** Shares the workers between the tests of a suite, so that a slow test cannot take the time of the others. */
 import type { PerformTest } from '../../explore/suite/test-search.ts';
+import { abortedOutcome } from '../../harness/suite/test-run.ts';
 import type { TestRunner } from './built-suite.ts';
 
 interface Account {
@@ -8,6 +9,9 @@ interface Account {
   lastMs: number;
   readonly waiting: (() => void)[];
 }
+
+/** A cancelled run that has taken this much longer than its predecessor may have been a hang, so its test has not passed. */
+const stuck = { marginMs: 20_000, factor: 10 };
 
 export class FairTurns {
   readonly #runner: TestRunner;
@@ -39,8 +43,12 @@ export class FairTurns {
       try {
         return this.#closed.aborted ? undefined : await this.#runner.run(run, this.#cancelled);
       } catch (error) {
-        if (this.#cancelled.aborted) return undefined;
-        throw error;
+        if (!this.#cancelled.aborted) throw error;
+        const elapsedMs = performance.now() - beganMs;
+        const isStuck = chargedMs > 0 && elapsedMs > stuck.marginMs + stuck.factor * chargedMs;
+        return isStuck
+          ? abortedOutcome('the test ran far longer than before, and had not ended with the search')
+          : undefined;
       } finally {
         account.lastMs = performance.now() - beganMs;
         account.usedMs += account.lastMs - chargedMs;

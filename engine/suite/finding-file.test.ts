@@ -17,7 +17,13 @@ const kept = {
     ],
     delays: { diskMs: 2 },
   },
-  settings: { dayMs: Date.UTC(2027, 0, 31), limitMs: 60_000, inheritsEnvironment: true, yieldAt: ['0x10'] },
+  settings: {
+    dayMs: Date.UTC(2027, 0, 31),
+    limitMs: 60_000,
+    callsMax: 200_000,
+    inheritsEnvironment: true,
+    yieldAt: ['0x10'],
+  },
 };
 const text = formatSuiteFinding(kept, 'TestA fails');
 const fileWith = (content) => `${folderWith({ 'a.yaml': content })}/a.yaml`;

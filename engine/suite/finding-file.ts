@@ -67,7 +67,7 @@ export function readSuiteFinding(path: string): KeptFailure {
     version.refuse(`the file has version ${version.count()}, which needs a newer ftest`);
   const fields = root.fields([
     ...(['version', 'suite', 'program', 'test', 'seed', 'stalls', 'delays'] as const),
-    ...(['day', 'limitMs', 'inheritsEnvironment', 'yieldAt', 'build', 'digest'] as const),
+    ...(['day', 'limitMs', 'callsMax', 'inheritsEnvironment', 'yieldAt', 'build', 'digest'] as const),
   ]);
   const dayMs = Date.parse(fields.day.asWritten());
   if (Number.isNaN(dayMs)) fields.day.refuse('day must be a date, such as 2027-01-31');
@@ -85,6 +85,7 @@ export function readSuiteFinding(path: string): KeptFailure {
     settings: {
       dayMs,
       limitMs: readMs(fields.limitMs),
+      callsMax: fields.callsMax.count(),
       ...(!fields.inheritsEnvironment.isAbsent && {
         inheritsEnvironment: fields.inheritsEnvironment.oneOf([true, false]),
       }),

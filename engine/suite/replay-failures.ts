@@ -91,7 +91,7 @@ async function replayFailure(file: string, suite: BuiltSuite, runsMax: number, s
   const unknown = (why: string) =>
     ({ valid: 'unknown', runs, violation: null, reason: `unknown, because ${why}` }) as const;
   if (!search.hasPassed || search.firstAbort !== undefined)
-    return unknown(`${name} ${(search.firstAbort ?? search.skip)!.reason}`);
+    return unknown(search.firstAbort?.reason ?? `${name} skipped itself`);
   if (missing.length > 0)
     return unknown(`${name} passed ${plural(runs, 'run')}, but none reached ${displayList(missing, 'or')}`);
   return { valid: true, runs, violation: null, reason: `not reproduced: ${name} passed ${plural(runs, 'run')}` };

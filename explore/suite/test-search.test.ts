@@ -15,7 +15,7 @@ const failed = { ending: 'failed', reason: 'exited with code 1' };
 /** `decide` returns the fields in which a run differs from one that passes. */
 function scripted(decide, places = ['read', 'write', 'close'].map((name) => placeAt(name))) {
   const runs = [];
-  const reached = places.map((place) => ({ place, visitsAlone: 0, timesNs: [1, 2, 3] }));
+  const reached = places.map((place) => ({ place, timesNs: [1, 2, 3] }));
   const perform = async (run) => {
     runs.push(run);
     const passing = {
@@ -24,6 +24,7 @@ function scripted(decide, places = ['read', 'write', 'close'].map((name) => plac
       symptom: '',
       output: '',
       simulatedMs: 5,
+      calls: 300,
       threads: [],
       unmodelled: [],
     };
@@ -72,6 +73,7 @@ test('a race shrinks to its one visit and the shortest stall, which other seeds 
 
 test.each([
   ['a long stall', (run) => stalledAt(run, 'read', 0) >= 3],
+  ['one stall of half a millisecond', (run) => stalledAt(run, 'read', 0) >= 0.5],
   ['many short stalls', ({ stalls }) => stalledMsOf(stalls) >= 1.5],
   ['a slow disk', ({ delays }) => delays.diskMs >= 0.5],
 ])('a failure that needs %s is not called a race', async (_, fails) => {
@@ -91,11 +93,39 @@ test('a failure that does not repeat says so', async () => {
 
 test.each([
   ['always-fails', [1, 1, 1]],
-  ['always-fails', [null]],
-  ['fails-only-in-simulator', [1, 0]],
+  ['not-reached', [null]],
+  ['fails-only-in-simulator', [0]],
   ['not-reached', [undefined]],
 ])('a test that never passes is %s if Linux gives %j', async (status, codes) => {
   expect(await resultFor(() => failed, codes)).toMatchObject({ status, findings: [] });
+});
+
+test('a test that never passes in the simulator is flaky if it both fails and passes on Linux', async () => {
+  expect(await resultFor(() => failed, [1, 0])).toMatchObject({ status: 'flaky', findings: [{ needs: 'seed' }] });
+});
+
+test('a test that always deadlocks always fails if it does not end on Linux either', async () => {
+  expect(await resultFor(() => ({ ending: 'deadlock' }), [null])).toMatchObject({ status: 'always-fails' });
+});
+
+test('a slow test whose first run hangs keeps its time, and a first failure is not blamed on the environment', async () => {
+  let count = 0;
+  const hanging = await resultFor(({ limitMs }) =>
+    count++ === 0 || limitMs < 90_000 ? { ending: 'hang' } : { simulatedMs: 90_000 },
+  );
+  expect(hanging).toMatchObject({ status: 'flaky', failures: 1 });
+  count = 0;
+  const { status, searched } = await resultFor(() => count++ === 0 && failed);
+  expect([status, searched.some(({ inheritsEnvironment }) => inheritsEnvironment)]).toEqual(['flaky', false]);
+});
+
+test('a few passing runs are no verdict', async () => {
+  const { perform, runs } = scripted(() => ({}));
+  const search = new TestSearch({ program: '.', name: 'Test' }, settings, async (run) =>
+    runs.length < 2 ? perform(run) : undefined,
+  );
+  await search.search();
+  expect(await resultOf(search, {})).toMatchObject({ status: 'not-reached', runs: 2 });
 });
 
 test('a failure is not a finding if only failing runs used something that is not modelled', async () => {

@@ -35,8 +35,16 @@ export interface SearchSettings {
 /** The first run may last as long as Go allows a test. Later runs get a margin and a multiple of the first run that has passed. */
 const limitsMs = { first: 600_000, margin: 60_000, factor: 10 };
 
-/** A test that has never passed is given up after this many failures, or this many aborted runs. */
-const givenUpAfter = { failures: 40, aborts: 2 };
+/** The same for system calls. Heartbeats go on during a hang, and would make each simulated minute cost a real one. */
+const limitsOfCalls = { first: 2_000_000, margin: 200_000, factor: 10 };
+
+/** A test that has never passed is given up after this many failures, aborted runs, or system calls. */
+const givenUpAfter = { failures: 40, aborts: 2, calls: limitsOfCalls.first };
+
+/** One failure may be chance, and does not show that the test lacks a variable. */
+const firstRunsMax = 3;
+
+const runsMin = 5;
 
 const failureKindsMax = 4;
 
@@ -59,6 +67,12 @@ const hasLongDelay = ({ stalls, delays }: Variation): boolean =>
 
 const sizeOf = ({ stalls, delays }: Variation): number => stalledMsOf(stalls) + 100 * Object.keys(delays).length;
 
+/** Prefers a run with few features that are not modelled, and then one with few stalls. No stall is worst, because stalls name a line. */
+function isBetterExample(one: FinishedRun, other: FinishedRun): boolean {
+  const rankOf = ({ run }: FinishedRun): number => (isPlain(run) ? Number.MAX_VALUE : sizeOf(run));
+  return (one.outcome.unmodelled.length - other.outcome.unmodelled.length || rankOf(one) - rankOf(other)) < 0;
+}
+
 export class TestSearch {
   readonly test: TestId;
   readonly planner: VariationPlanner;
@@ -79,14 +93,20 @@ export class TestSearch {
   /** The smallest run of each kind of failure, with short stalls and with long ones. */
   readonly #failures = new Map<string, { short?: FinishedRun; long?: FinishedRun }>();
   #planned = 0;
+  #calls = 0;
 
   constructor(test: TestId, search: SearchSettings, perform: PerformTest) {
     this.test = test;
     this.#random = randomStream(search.seed, `test ${test.program} ${test.name}`);
     this.planner = new VariationPlanner(this.#random, search.delayMsMax);
-    this.settings = { dayMs: search.dayMs, limitMs: limitsMs.first };
+    this.settings = { dayMs: search.dayMs, limitMs: limitsMs.first, callsMax: limitsOfCalls.first };
     this.#search = search;
     this.#perform = perform;
+  }
+
+  /** Whether it has had enough runs for a verdict without both a pass and a failure. */
+  get isSufficient(): boolean {
+    return this.all.runs >= Math.min(runsMin, this.#search.runsMax) || this.#isHopeless;
   }
 
   get hasPassed(): boolean {
@@ -106,15 +126,16 @@ export class TestSearch {
       const { runsMax, batchMax } = this.#search;
       const size = Math.min(runsMax - this.#planned, Math.ceil(this.#planned / 2), batchMax);
       const runs = Array.from({ length: size }, () => this.#runOf(choose()));
-      const outcomes = await Promise.all(runs.map((run) => this.#perform(run)));
-      for (const [index, outcome] of outcomes.entries()) if (outcome) this.#record({ run: runs[index]!, outcome });
-      goesOn = !outcomes.includes(undefined);
+      const finished = await Promise.all(runs.map((run) => this.#performWithYields(run)));
+      for (const each of finished) if (each !== undefined) this.#record(each);
+      goesOn = !finished.includes(undefined);
     }
   }
 
   get #isHopeless(): boolean {
     if (this.hasPassed) return false;
-    const { failures, aborts } = givenUpAfter;
+    const { failures, aborts, calls } = givenUpAfter;
+    if (this.#calls >= calls) return true;
     return this.skip !== undefined || this.all.failures >= failures || this.abortedRuns >= aborts;
   }
 
@@ -125,31 +146,45 @@ export class TestSearch {
     return { test: this.test, ...variation, ...this.settings, ...(isPowerOfFour && { takesCensus: true }) };
   }
 
-  /** Makes the first run, and repeats it with what it may have lacked. Returns false if the time is over. */
+  /** Makes the first runs, and decides whether the test needs ftest's own variables. Returns false if the time is over. */
   async #begin(): Promise<boolean> {
-    let run = this.#runOf(plainVariation(this.#random.below(2 ** 31)));
-    let outcome = await this.#perform(run);
-    while (outcome?.yieldAt !== undefined) {
-      run = { ...run, yieldAt: outcome.yieldAt };
-      this.settings = { ...this.settings, yieldAt: outcome.yieldAt };
-      outcome = await this.#perform(run);
-    }
-    if (outcome === undefined) return false;
-    if (!this.settings.inheritsEnvironment && (outcome.ending === 'failed' || outcome.ending === 'skipped')) {
-      const inheriting = await this.#perform({ ...run, inheritsEnvironment: true });
-      if (inheriting === undefined) return false;
-      if (inheriting.ending !== outcome.ending) {
-        this.settings = { ...this.settings, inheritsEnvironment: true };
-        [run, outcome] = [{ ...run, inheritsEnvironment: true }, inheriting];
-      }
-    }
-    if (outcome.ending === 'hang') this.settings = { ...this.settings, limitMs: limitsMs.margin };
-    this.#record({ run, outcome });
+    const seeds = Array.from({ length: firstRunsMax }, () => this.#random.below(2 ** 31));
+    const own = await this.#untilNoFailure(seeds, {});
+    const ending = own?.at(-1)?.outcome.ending;
+    const mayLack = !this.settings.inheritsEnvironment && (ending === 'failed' || ending === 'skipped');
+    const inheriting = mayLack ? await this.#untilNoFailure(seeds, { inheritsEnvironment: true }) : own;
+    if (own === undefined || inheriting === undefined) return false;
+    const helps = mayLack && inheriting.at(-1)!.outcome.ending !== ending;
+    if (helps) this.settings = { ...this.settings, inheritsEnvironment: true };
+    for (const finished of helps ? inheriting : own) this.#record(finished);
+    this.#planned = (helps ? inheriting : own).length;
     return true;
   }
 
+  /** Makes plain runs as long as they fail. Returns undefined if the time is over. */
+  async #untilNoFailure(seeds: readonly number[], fields: Partial<TestSettings>): Promise<FinishedRun[] | undefined> {
+    const all: FinishedRun[] = [];
+    for (const seed of seeds) {
+      const run = { test: this.test, ...plainVariation(seed), ...this.settings, ...fields, takesCensus: true };
+      const finished = await this.#performWithYields(run);
+      if (finished === undefined) return undefined;
+      all.push(finished);
+      if (finished.outcome.ending !== 'failed') break;
+    }
+    return all;
+  }
+
+  /** Repeats a run that has stayed in a loop, with a yield point there. */
+  async #performWithYields(run: TestRun): Promise<FinishedRun | undefined> {
+    const outcome = await this.#perform(run);
+    const yieldAt = outcome?.yieldAt;
+    return yieldAt === undefined ? outcome && { run, outcome } : this.#performWithYields({ ...run, yieldAt });
+  }
+
   #record({ run, outcome }: FinishedRun): void {
-    const { ending, census, simulatedMs, yieldAt } = outcome;
+    const { ending, census, simulatedMs } = outcome;
+    const { yieldAt } = run;
+    this.#calls += outcome.calls;
     if (census !== undefined) this.planner.learn(census.places, ending === 'passed' ? simulatedMs : undefined);
     Object.assign(this.withoutPlaces, census?.withoutPlaces);
     if (yieldAt !== undefined) this.settings = { ...this.settings, yieldAt };
@@ -164,7 +199,8 @@ export class TestSearch {
     const { run, outcome } = finished;
     if (outcome.ending === 'passed') {
       const limitMs = Math.min(limitsMs.first, limitsMs.margin + Math.ceil(limitsMs.factor * outcome.simulatedMs));
-      if (!this.hasPassed) this.settings = { ...this.settings, limitMs };
+      const callsMax = limitsOfCalls.margin + limitsOfCalls.factor * outcome.calls;
+      if (!this.hasPassed) this.settings = { ...this.settings, limitMs, callsMax };
       this.harmlessFeatures.add(...outcome.unmodelled);
     }
     for (const rate of wasPlain ? [this.all, this.plain] : [this.all]) {
@@ -175,8 +211,6 @@ export class TestSearch {
     if (!isFailure(outcome) || (!this.#failures.has(key) && this.#failures.size === failureKindsMax)) return;
     const smallest = getOrInsert(this.#failures, key, (): { short?: FinishedRun; long?: FinishedRun } => ({}));
     const group = hasLongDelay(run) ? 'long' : 'short';
-    // A run with stalls is preferred, because they say where the test is weak.
-    const rankOf = (variation: Variation): number => (isPlain(variation) ? Number.MAX_VALUE : sizeOf(variation));
-    if (smallest[group] === undefined || rankOf(run) < rankOf(smallest[group].run)) smallest[group] = finished;
+    if (smallest[group] === undefined || isBetterExample(finished, smallest[group])) smallest[group] = finished;
   }
 }

@@ -1,5 +1,5 @@
 /** Decides what the runs of a test show. A test is flaky only if it has both passed and failed, and passed only if it never failed. */
-import { describeUnmodelled } from '../../harness/results/unmodelled.ts';
+import { describeUse } from '../../harness/results/unmodelled.ts';
 import type { SuiteFinding, TestResult } from '../../harness/suite/results.ts';
 import type { TestOutcome } from '../../harness/suite/test-run.ts';
 import { displayMs, plural } from '../../history/display.ts';
@@ -7,6 +7,8 @@ import type { FinishedRun, TestSearch } from './test-search.ts';
 
 /** The steps that take real time. Each resolves with undefined after an interrupt. */
 export interface Examiner {
+  /** Present if a failure on Linux may be ftest's fault, as a clause. */
+  readonly doubt?: string | undefined;
   shrink(failure: FinishedRun): Promise<SuiteFinding>;
   /** Repeats a run in order to read the stacks of its threads. */
   withThreads(failure: FinishedRun): Promise<TestOutcome | undefined>;
@@ -18,11 +20,8 @@ type Status = Pick<TestResult<SuiteFinding>, 'status' | 'reason' | 'example'> & 
 
 const nativeRunsMax = 3;
 
-/** A run on Linux gets this margin beyond twice the simulated time. A test that never ends gets only the margin. */
+/** A run on Linux gets this margin beyond twice the simulated time. If the test hangs in the simulator, it gets only the margin. */
 const nativeMarginMs = 30_000;
-
-/** Fewer failures do not show that a test never passes in the simulator. */
-const simulatedFailuresMin = 4;
 
 const exampleOf = ({ output, threads }: TestOutcome): Pick<Status, 'example'> => ({ example: { output, threads } });
 
@@ -30,14 +29,14 @@ const exampleOf = ({ output, threads }: TestOutcome): Pick<Status, 'example'> =>
 function suspectFeaturesOf({ outcome }: FinishedRun, { harmlessFeatures }: TestSearch): readonly string[] {
   const harmless = new Set(harmlessFeatures.all.map(({ feature }) => feature));
   const suspects = outcome.unmodelled.filter(({ feature }) => !harmless.has(feature));
-  return describeUnmodelled(suspects).map((text) => text.replace(/ on test| Use a real runtime.*/g, ''));
+  return [...new Set(suspects.map((use) => `it ${describeUse(use)}`))];
 }
 
 async function statusOfMixedRuns(search: TestSearch, examiner: Examiner): Promise<Status> {
   const genuine = search.failures.filter((failure) => suspectFeaturesOf(failure, search).length === 0);
   if (genuine.length === 0) {
     const [failure] = search.failures;
-    const reason = `it failed only in runs that the simulator may have disturbed: ${suspectFeaturesOf(failure!, search).join(' ')}`;
+    const reason = `it failed only in runs that the simulator may have disturbed: ${suspectFeaturesOf(failure!, search).join('; ')}`;
     return { status: 'fails-only-in-simulator', reason, ...exampleOf(failure!.outcome) };
   }
   const findings: SuiteFinding[] = [];
@@ -45,39 +44,51 @@ async function statusOfMixedRuns(search: TestSearch, examiner: Examiner): Promis
   return { status: 'flaky', findings };
 }
 
-async function statusWithoutPass(search: TestSearch, examiner: Examiner): Promise<Status> {
-  const failure = search.failures[0]!;
-  const { ending, reason, simulatedMs } = failure.outcome;
-  const hasEnded = ending === 'failed';
-  const limitMs = nativeMarginMs + (hasEnded ? 2 * simulatedMs : 0);
-  const example = exampleOf((!hasEnded && (await examiner.withThreads(failure))) || failure.outcome);
-  const simulated = `it ${reason} in the simulator, where none of ${plural(search.all.runs, 'run')} passed`;
+/** Returns the exit codes of runs on Linux, up to the first that passes or does not end. */
+async function nativeCodesOf(examiner: Examiner, limitMs: number): Promise<readonly (number | null | undefined)[]> {
   const codes: (number | null | undefined)[] = [];
   do codes.push(await examiner.runNatively(limitMs));
   while (codes.length < nativeRunsMax && codes.at(-1));
-  if (codes.includes(undefined))
-    return { status: 'not-reached', reason: `${simulated}; it was not run on Linux`, ...example };
-  if (!codes.includes(0)) {
-    const native = codes.includes(null)
-      ? `did not end within ${displayMs(limitMs)}`
-      : `failed ${plural(codes.length, 'time')} in a row`;
-    return { status: 'always-fails', reason: `${simulated}; on Linux, without a network, it ${native}`, ...example };
-  }
-  const hints = suspectFeaturesOf(failure, search).map((text) => `. ${text}`);
-  const status = search.all.failures < simulatedFailuresMin ? 'not-reached' : 'fails-only-in-simulator';
-  return { status, reason: `${simulated}; on Linux it passed in run ${codes.length}${hints.join('')}`, ...example };
+  return codes;
+}
+
+async function statusWithoutPass(search: TestSearch, examiner: Examiner): Promise<Status> {
+  const failure = search.failures[0]!;
+  const { ending, reason, simulatedMs } = failure.outcome;
+  const example = exampleOf((ending !== 'failed' && (await examiner.withThreads(failure))) || failure.outcome);
+  const simulated = `it ${reason} in the simulator, where none of ${plural(search.all.runs, 'run')} passed`;
+  const withStatus = (status: Status['status'], ...clauses: readonly string[]): Status => ({
+    status,
+    reason: [simulated, ...clauses].join('; '),
+    ...example,
+  });
+  if (!search.isSufficient) return withStatus('not-reached', 'the search ended before it had enough runs');
+
+  const limitMs = nativeMarginMs + (ending === 'hang' ? 0 : 2 * simulatedMs);
+  const codes = await nativeCodesOf(examiner, limitMs);
+  const last = codes.at(-1);
+  if (last === undefined) return withStatus('not-reached', 'it was not run on Linux');
+  if (last === 0 && codes.length > 1) return { status: 'flaky', findings: [await examiner.shrink(failure)] };
+  if (last === 0)
+    return withStatus('fails-only-in-simulator', 'it passed on Linux', ...suspectFeaturesOf(failure, search));
+  const native = last === null ? `did not end within ${displayMs(limitMs)}` : `failed ${plural(codes.length, 'time')}`;
+  const onLinux = `on Linux, without a network, it ${native}`;
+  if (examiner.doubt !== undefined) return withStatus('not-reached', onLinux, examiner.doubt);
+  // A test that is only slow does not end within that time either.
+  return withStatus(last === null && ending !== 'deadlock' ? 'not-reached' : 'always-fails', onLinux);
 }
 
 async function statusOf(search: TestSearch, examiner: Examiner): Promise<Status> {
   const { all, hasPassed, skip, firstAbort, abortedRuns } = search;
   if (all.failures > 0) return hasPassed ? statusOfMixedRuns(search, examiner) : statusWithoutPass(search, examiner);
   if (firstAbort !== undefined) {
-    const reason = hasPassed ? `in ${plural(abortedRuns, 'run')}, it ${firstAbort.reason}` : `it ${firstAbort.reason}`;
+    const reason = hasPassed ? `in ${plural(abortedRuns, 'run')}, ${firstAbort.reason}` : firstAbort.reason;
     return { status: 'unsupported', reason, ...exampleOf(firstAbort) };
   }
-  if (hasPassed) return { status: 'passed' };
-  if (skip !== undefined) return { status: 'skipped', reason: 'it skipped itself' };
-  return { status: 'not-reached', reason: 'the search ended before its first run did' };
+  if (hasPassed && search.isSufficient) return { status: 'passed' };
+  if (!hasPassed && skip !== undefined) return { status: 'skipped', reason: 'it skipped itself' };
+  const reason = hasPassed ? `after ${plural(all.runs, 'run')}` : 'before its first run did';
+  return { status: 'not-reached', reason: `the search ended ${reason}` };
 }
 
 export async function resultOf(search: TestSearch, examiner: Examiner): Promise<TestResult<SuiteFinding>> {

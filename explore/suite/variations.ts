@@ -1,5 +1,5 @@
 /**
- * Chooses the stalls and delays of a test's runs. Stalls are only at places that an earlier run has reached while other threads existed,
+ * Chooses the stalls and delays of a test's runs. Stalls are only at places that an earlier run has reached after its second thread had started,
  * and every such place gets its turn before any gets another.
  */
 import { type CodePlace, entryPosition, placeNameOf, type ReachedPlace } from '../../harness/recording/code-places.ts';
@@ -91,7 +91,7 @@ export class VariationPlanner {
   }
 
   /** Chooses one visit, or a series of them, which acts like a sleep in the source. The census has seen only the first visits of a hot place. */
-  #chooseVisits({ visitsAlone, timesNs }: ReachedPlace, countMax: number): Omit<Stall, 'place' | 'timeMs'> {
+  #chooseVisits({ timesNs }: ReachedPlace, countMax: number): Omit<Stall, 'place' | 'timeMs'> {
     const random = this.#random;
     const visits = timesNs.length;
     const isHot = visits >= censusVisitsMax;
@@ -100,7 +100,7 @@ export class VariationPlanner {
     if (isHot && this.#durationMs >= 1 && random.chance(1, 2))
       return { afterMs: random.below(Math.floor(8 * this.#durationMs)) / 8, skip: random.below(4), count };
     const isFirst = isSeries || random.chance(1, 3);
-    return { skip: visitsAlone + (isFirst ? 0 : random.below(isHot ? 4 * visits : visits)), count };
+    return { skip: isFirst ? 0 : random.below(isHot ? 4 * visits : visits), count };
   }
 
   #chooseDelays(): Delays {

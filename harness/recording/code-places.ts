@@ -28,9 +28,7 @@ export const placeNameOf = (place: CodePlace): string => `${describeFrame(place)
 /** A place that a run has reached. */
 export interface ReachedPlace {
   readonly place: CodePlace;
-  /** The number of its first visits during which the machine had only one thread. */
-  readonly visitsAlone: number;
-  /** The simulated times of the following visits, up to a limit. */
+  /** The simulated times of its first visits. */
   readonly timesNs: readonly number[];
 }
 

@@ -26,12 +26,18 @@ export class UnmodelledFeatures {
   }
 }
 
+/** Continues a sentence that starts with the feature's users. */
+export function describeUse({ feature, error }: UnmodelledFeature): string {
+  const outcome = error === undefined ? 'it had no effect' : `the call failed with ${error}`;
+  return `used ${feature}, which the simulator does not model: ${outcome}`;
+}
+
 /** Returns one warning for each feature, which names all of its users. */
 export function describeUnmodelled(features: readonly UnmodelledFeature[] = []): readonly string[] {
   const usersByPredicate = new Map<string, string[]>();
-  for (const { node, process, feature, error } of features) {
-    const outcome = error === undefined ? 'it had no effect' : `the call failed with ${error}`;
-    const predicate = `used ${feature}, which the simulator does not model: ${outcome}`;
+  for (const use of features) {
+    const { node, process } = use;
+    const predicate = describeUse(use);
     usersByPredicate.set(predicate, [...(usersByPredicate.get(predicate) ?? []), `${process} on ${node}`]);
   }
   return [...usersByPredicate].map(

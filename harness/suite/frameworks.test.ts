@@ -26,6 +26,17 @@ test("a test of Go keeps the user's flags and subtests, but not the files or the
   ]);
 });
 
+test('each alternative of a pattern of Go has its own subtests', () => {
+  const args = ['-test.run=TestA|Test(B|C)/[/|]y|TestC/z'];
+  expect(go.listArguments(args)).toEqual(['-test.list=TestA|Test(B|C)|TestC']);
+  expect(['TestA', 'TestB', 'TestC'].map((name) => go.runArguments(args, name)[0])).toEqual([
+    '-test.run=^TestA$',
+    '-test.run=^TestB$/[/|]y',
+    '-test.run=^TestC$/[/|]y|^TestC$/z',
+  ]);
+  expect(go.testsIn(['setting up... TestA'])).toEqual(['TestA']);
+});
+
 test('a test of Go counts as skipped if it has not run, but not if only a subtest was skipped', () => {
   expect(go.wasSkipped('testing: warning: no tests to run\nPASS\n', 'TestA')).toBe(true);
   expect(go.wasSkipped('=== RUN   TestA\n    --- SKIP: TestA/b (0.00s)\n--- PASS: TestA (0.00s)\n', 'TestA')).toBe(

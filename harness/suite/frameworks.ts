@@ -1,4 +1,5 @@
 /** How the test programs of each framework list their tests, run one of them, and report that it was skipped. */
+import { orUndefined } from '../support/or-undefined.ts';
 import type { Framework } from './test-run.ts';
 
 export interface FrameworkRules {
@@ -21,11 +22,34 @@ const withJoinedValues = (args: readonly string[]): readonly string[] =>
     .split('\0')
     .filter((arg) => arg !== '');
 
-/** Returns the pattern for tests, and the rest of `-run`, which selects subtests. */
-function goFilterOf(args: readonly string[]): readonly [tests: string, subtests: string] {
-  const filter = withJoinedValues(args).findLast((arg) => arg.startsWith('-test.run=')) ?? '';
-  const [, tests, subtests = ''] = /^(?:-test\.run=)?([^/]*)(\/.*)?$/s.exec(filter)!;
-  return [tests || '.', subtests];
+/** Splits a pattern at a separator that is neither escaped nor in brackets, as Go's package testing does. */
+function splitPattern(pattern: string, separator: string): string[] {
+  const parts = [''];
+  let depth = 0;
+  for (const [token] of pattern.matchAll(/\\.|\[(?:\\.|[^\]])*\]|./gs)) {
+    depth += token === '(' ? 1 : token === ')' ? -1 : 0;
+    if (token === separator && depth === 0) parts.push('');
+    else parts[parts.length - 1] += token;
+  }
+  return parts;
+}
+
+/** Returns the alternatives of `-run`. Each has a pattern for tests, followed by one for each level of subtests. */
+function goFilterOf(args: readonly string[]): readonly (readonly string[])[] {
+  const flag = '-test.run=';
+  const filter = withJoinedValues(args).findLast((arg) => arg.startsWith(flag)) ?? flag;
+  return splitPattern(filter.slice(flag.length), '|').map((alternative) => splitPattern(alternative, '/'));
+}
+
+/** Returns the pattern that selects a test, with those of its subtests that the user's pattern selects. */
+function goPatternFor(args: readonly string[], test: string): string {
+  // Go has some syntax that JavaScript lacks.
+  const mayMatch = ([pattern]: readonly string[]): boolean =>
+    orUndefined(() => new RegExp(pattern!).test(test)) ?? true;
+  const alternatives = goFilterOf(args).filter(mayMatch);
+  const own = `^${escapedPattern(test)}$`;
+  if (alternatives.length === 0 || alternatives.some(({ length }) => length === 1)) return own;
+  return alternatives.map(([, ...subtests]) => [own, ...subtests].join('/')).join('|');
 }
 
 /**
@@ -40,13 +64,14 @@ const keptGoFlags = (args: readonly string[]): readonly string[] =>
 
 const go: FrameworkRules = {
   marker: 'test.paniconexit0',
-  listArguments: (args) => [`-test.list=${goFilterOf(args)[0]}`, ...keptGoFlags(args)],
-  testsIn: (listing) => listing.filter((line) => /^(?:Test|Example|Fuzz)[\p{L}\p{N}_]*$/u.test(line)),
-  runArguments: (args, test) => [
-    `-test.run=^${escapedPattern(test)}$${goFilterOf(args)[1]}`,
-    '-test.v',
-    ...keptGoFlags(args),
-  ],
+  listArguments(args) {
+    const patterns = goFilterOf(args).map(([tests]) => tests || '.');
+    return [`-test.list=${patterns.join('|')}`, ...keptGoFlags(args)];
+  },
+  // The first may follow other output that has no line break.
+  testsIn: (listing) =>
+    listing.flatMap((line) => /(?<![\p{L}\p{N}_])(?:Test|Example|Fuzz)[\p{L}\p{N}_]*$/u.exec(line) ?? []),
+  runArguments: (args, test) => [`-test.run=${goPatternFor(args, test)}`, '-test.v', ...keptGoFlags(args)],
   wasSkipped: (output, test) => output.includes(`--- SKIP: ${test} (`) || !output.includes(`=== RUN   ${test}\n`),
 };
 

@@ -13,7 +13,7 @@ export interface SuiteFinding extends Pick<TestOutcome, 'ending' | 'reason' | 's
   /**
    * What the smallest failing run needs:
    *
-   * - `order`: stalls that last less than 1 ms together.
+   * - `order`: stalls of at most 0.25 ms, which last less than 1 ms together.
    * - `delay`: longer stalls or delays. The cause may be a timeout that is too tight.
    * - `seed`: neither. The seed chooses the order of threads at their system calls, and all random numbers.
    */
@@ -57,9 +57,9 @@ export interface TestResult<Finding = StoredSuiteFinding> extends FailureRate {
   readonly plain: FailureRate;
   /** The runs that ended without a verdict. They are not among `runs`. */
   readonly abortedRuns: number;
-  /** The number of places that its runs have reached while other threads existed. */
+  /** The number of places that its runs have reached after a second thread had started. */
   readonly places: number;
-  /** Why a test has a status other than `flaky` or `passed`, or why some of its runs were aborted. */
+  /** Why a test has a status other than `flaky` or `passed`. */
   readonly reason?: string;
   /** The output of a run that shows this reason, and its threads if it has not ended. */
   readonly example?: Pick<TestOutcome, 'output' | 'threads'>;

@@ -57,6 +57,8 @@ export interface TestSettings {
   readonly dayMs: number;
   /** The simulated time after which the test counts as hung. */
   readonly limitMs: number;
+  /** The system calls after which a busy run ends. It counts as hung if it has had a tenth of `limitMs`, and is aborted otherwise. */
+  readonly callsMax: number;
   /** Whether the test gets all of ftest's own variables. */
   readonly inheritsEnvironment?: boolean;
   readonly yieldAt?: readonly string[];
@@ -85,13 +87,16 @@ export type Ending = 'passed' | 'skipped' | 'failed' | 'deadlock' | 'hang' | 'ab
 
 export interface TestOutcome {
   readonly ending: Ending;
-  /** The reason for an ending other than `passed`, such as `exited with code 1`. */
+  /** The reason for an ending other than `passed`, such as `exited with code 1`. That of an aborted run is a whole clause. */
   readonly reason: string;
   /** The line of the output that names a crash or a failed assertion, without values that vary. Empty if there is none. */
   readonly symptom: string;
   /** Empty if the test passed. A long output loses its middle. */
   readonly output: string;
+  /** The time of its last system call. */
   readonly simulatedMs: number;
+  /** The number of its system calls, which approximates its cost. */
+  readonly calls: number;
   /** The number of times that each stall has fired. */
   readonly hits: readonly number[];
   /** A hash of the run's system calls and its output. */
@@ -106,6 +111,19 @@ export interface TestOutcome {
 /** The number of visits of a place that a census records. */
 export const censusVisitsMax = 12;
 
+export const abortedOutcome = (reason: string): TestOutcome => ({
+  ending: 'aborted',
+  reason,
+  symptom: '',
+  output: '',
+  simulatedMs: 0,
+  calls: 0,
+  hits: [],
+  digest: '',
+  threads: [],
+  unmodelled: [],
+});
+
 export const isFailure = ({ ending }: TestOutcome): boolean =>
   ending === 'failed' || ending === 'deadlock' || ending === 'hang';
 
@@ -115,6 +133,11 @@ export const stalledMsOf = (stalls: readonly Stall[]): number =>
 /** No sleep in the simulator is shorter, and a timeout below this would also expire on Linux. */
 export const shortestTimerMs = 1;
 
+/** Every run has random stalls of this length, so a deadline with a smaller margin would expire without any other. */
+const unnoticeableMs = 0.25;
+
 /** Whether a variation changes only the order of threads. */
 export const isOnlyOrder = ({ stalls, delays }: Variation): boolean =>
-  stalledMsOf(stalls) < shortestTimerMs && delayKinds.every((kind) => delays[kind] === undefined);
+  stalledMsOf(stalls) < shortestTimerMs &&
+  stalls.every(({ timeMs }) => timeMs <= unnoticeableMs) &&
+  delayKinds.every((kind) => delays[kind] === undefined);

@@ -7,7 +7,7 @@ export const statusPhrases: Readonly<Record<TestStatus, readonly [one: string, s
   'always-fails': ['always fails', 'always fail'],
   'fails-only-in-simulator': ['fails only in the simulator', 'fail only in the simulator'],
   unsupported: ['cannot run in the simulator', 'cannot run in the simulator'],
-  'not-reached': ['had too few runs for a verdict', 'had too few runs for a verdict'],
+  'not-reached': ['has no verdict', 'have no verdict'],
   skipped: ['skipped itself', 'skipped themselves'],
   passed: ['passed', 'passed'],
 };

@@ -32,7 +32,7 @@ const statuses: Readonly<Record<TestStatus, readonly [label: string, tone: Valid
   'always-fails': ['always fails', false],
   'fails-only-in-simulator': ['fails only in the simulator', 'unknown'],
   unsupported: ['cannot run in the simulator', 'unknown'],
-  'not-reached': ['too few runs', 'unknown'],
+  'not-reached': ['no verdict', 'unknown'],
   skipped: ['skipped', 'unknown'],
   passed: ['passed', true],
 };

@@ -55,13 +55,11 @@ export const describeVariation = ({ stalls, delays }: Variation): readonly strin
   ...delayKinds.flatMap((kind) => (delays[kind] === undefined ? [] : delayTexts[kind](shownMs(delays[kind])))),
 ];
 
-function describeNeed({ needs: need, isShrunk }: SuiteFinding): string {
+function describeNeed({ needs: need }: SuiteFinding): string {
   if (need === 'order') return `Its stalls last less than ${shortestTimerMs} ms together, so it needs no long delay.`;
   if (need === 'seed')
     return 'It needs no stall. The seed decides the order of threads at their system calls, and all random numbers.';
-  return isShrunk
-    ? 'The test passed with shorter delays, so the cause may be a tight timeout instead of a race.'
-    : 'Its delays are long enough that the cause may be a tight timeout instead of a race.';
+  return 'Its delays are long enough that the cause may be a tight timeout instead of a race.';
 }
 
 function describeEvidence({ evidence }: SuiteFinding): readonly string[] {
@@ -100,12 +98,18 @@ export const outputLinesOf = (output: string): readonly string[] =>
     .split(/\r?\n/)
     .map((line) => displayText(line.replaceAll('\t', '    ')));
 
-/** Returns a sentence for each reason why executables had no places. */
-export const describeWithoutPlaces = ({ withoutPlaces }: SuiteResults): readonly string[] =>
-  [...groupBy(withoutPlaces, ({ reason }) => reason)].map(([reason, all]) => {
+/** Returns a sentence for each reason why executables had no places, or else one about the passed tests that reached none. */
+export function describeWithoutPlaces({ withoutPlaces, tests }: SuiteResults): readonly string[] {
+  const count = tests.filter(({ status, places }) => status === 'passed' && places === 0).length;
+  if (withoutPlaces.length === 0 && count > 0)
+    return [
+      `${plural(count, 'passed test')} reached no place with a second thread, and had stalls only at system calls.`,
+    ];
+  return [...groupBy(withoutPlaces, ({ reason }) => reason)].map(([reason, all]) => {
     const names = [...new Set(all.map(({ path }) => basename(path)))];
     return displayText(`Threads stalled only at system calls in ${displayList(names)}: ${reason}.`);
   });
+}
 
 /** Returns the range of the numbers of runs, such as `12 to 40 runs each`. */
 export function describeRunsOf(tests: readonly TestResult[]): string {

@@ -142,7 +142,6 @@ test('in a cluster with roles, a site that only one role visits gets its faults 
 
 const reachedAt = (name, ...timesNs) => ({
   place: { function: name, position: 'at its entry' },
-  visitsAlone: 0,
   timesNs,
 });
 const codeStallsOf = (census, fields = {}) => strategiesOf({}, fields, 'code-stalls', { census });

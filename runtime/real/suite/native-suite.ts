@@ -1,12 +1,13 @@
 /** Builds and lists a project's tests on this machine, and runs one there for comparison. Nothing reaches the network or the project's files. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join, relative } from 'node:path';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
 import { frameworks } from '../../../harness/suite/frameworks.ts';
 import { argumentsFor } from '../../../harness/suite/test-command.ts';
 import type { TestId, TestProgram } from '../../../harness/suite/test-run.ts';
+import { plural } from '../../../history/display.ts';
 import { Reaper } from '../../os/reaper.ts';
 import { type EndedSuite, type Isolation, withIsolation } from '../harvest/isolation/isolation.ts';
 import { withIdleSignal } from './idle-watch.ts';
@@ -28,12 +29,24 @@ const callsTestTool = /(?:^|[\s/])(?:go|cargo)\s(?:.*\s)?(?:test|t)(?:\s|$)/;
 
 const quoted = ({ output }: EndedSuite): string => output.map((line) => `\n  ${line}`).join('');
 
+function describeLostFiles(isolation: Isolation): string | undefined {
+  const { files, omitted } = isolation.changedFiles({ count: 100, mebibytes: 1 });
+  const changed = [...files.map(({ path }) => path), ...omitted].map((path) => relative(process.cwd(), path));
+  // Cargo writes this file for a library, and no test reads it.
+  const [first, ...others] = changed.filter((path) => basename(path) !== 'Cargo.lock');
+  if (first === undefined) return undefined;
+  const names = others.length === 0 ? first : `${first} and ${plural(others.length, 'other file')}`;
+  return `the command wrote ${names}, which its tests do not get: if they need that, run the command once without ftest`;
+}
+
 export class NativeSuite {
   readonly programs = new Map<string, TestProgram>();
   readonly tests: TestId[] = [];
   /** The reasons why some of the suite may be missing from `tests`. */
   readonly omissions: string[] = [];
   readonly warnings: string[] = [];
+  /** Set if the command has made files in the project before it started its tests, as a clause. The tests do not get them. */
+  lostFiles: string | undefined;
   readonly #setting: SuiteSetting;
 
   private constructor(setting: SuiteSetting) {
@@ -57,7 +70,8 @@ export class NativeSuite {
   }
 
   async #load(isolation: Isolation, folder: string): Promise<void> {
-    const direct = directProgramOf(this.#setting.command);
+    const { command } = this.#setting;
+    const direct = callsTestTool.test(command) ? undefined : directProgramOf(command);
     for (const program of direct === undefined ? await this.#record(isolation, folder) : [direct]) {
       this.programs.set(program.name, program);
       for (const name of await this.#testsOf(isolation, program)) this.tests.push({ program: program.name, name });
@@ -68,7 +82,7 @@ export class NativeSuite {
 
   async #record(isolation: Isolation, folder: string): Promise<readonly TestProgram[]> {
     const { command, signal, announce } = this.#setting;
-    const recorder = new Recorder(folder);
+    const recorder = new Recorder(folder, command);
     const variables = await recorder.variables(cargoFolder());
     announce(`running ${command} once, to build and list its tests`);
     const ended = await withIdleSignal(isolation.namespaces.processId, (idle) => {
@@ -83,7 +97,7 @@ export class NativeSuite {
       const advice = 'It runs without a network, so its dependencies must have been downloaded. Its output ends with:';
       throw SpecError.invalidValue(
         ended.exitCode === 0
-          ? `${command} started no test program. Its output ends with:${quoted(ended)}`
+          ? `${command} started no test program that ftest could see, which can happen if it sets GOFLAGS or -exec. Its output ends with:${quoted(ended)}`
           : `${failure} before it started a test program. ${advice}${quoted(ended)}`,
       );
     }
@@ -91,6 +105,8 @@ export class NativeSuite {
     if (ended.exitCode !== 0) this.omissions.push(`${failure}, so some tests may be missing:${quoted(ended)}`);
     if (programs.length < recorded.length)
       this.omissions.push('some test programs were built inside the project: remove --target-dir, or build them first');
+    this.lostFiles = describeLostFiles(isolation);
+    if (this.lostFiles !== undefined) this.warnings.push(this.lostFiles);
     if (recorder.hasRunDocumentationTests) this.warnings.push('the documentation tests are not explored');
     return programs;
   }

@@ -6,6 +6,7 @@ import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { frameworks } from '../../../harness/suite/frameworks.ts';
 import { withoutVolatile } from '../../../harness/suite/test-command.ts';
 
 export interface RecordedProgram {
@@ -14,7 +15,7 @@ export interface RecordedProgram {
   readonly copy: string | undefined;
   readonly args: readonly string[];
   readonly cwd: string;
-  /** The variables that differ from those with which the suite's command has started. */
+  /** The variables that the suite's command has set. */
   readonly variables: Readonly<Record<string, string>>;
 }
 
@@ -26,6 +27,7 @@ case "$*" in
   *' -test.paniconexit0'*) record=$(mktemp -d "$records/XXXXXX"); cp "$1" "$record/executable" ;;
   *) case "$1" in
     */deps/*) record=$(mktemp -d "$records/XXXXXX") ;;
+    */examples/*) grep -q ${frameworks.rust.marker} "$1" || exec "$@"; record=$(mktemp -d "$records/XXXXXX") ;;
     */rustdoctest*) : > "$records.documentation"; exec "$@" ;;
     *) exec "$@" ;;
   esac ;;
@@ -50,9 +52,11 @@ const goFlags = (): Promise<string> =>
 export class Recorder {
   readonly #folder: string;
   readonly #path: string;
+  readonly #command: string;
   #given: NodeJS.ProcessEnv = {};
 
-  constructor(folder: string) {
+  constructor(folder: string, command: string) {
+    this.#command = command;
     this.#folder = join(folder, 'records');
     this.#path = join(folder, 'record');
     mkdirSync(this.#folder);
@@ -91,7 +95,8 @@ export class Recorder {
   #read(record: string): RecordedProgram {
     const [cwd = '', file = '', ...args] = wordsIn(join(record, 'command'));
     const pairs = wordsIn(join(record, 'variables')).map((pair) => pair.split(/=(.*)/s) as [string, string]);
-    const changed = pairs.filter(([name, value]) => this.#given[name] !== value);
+    const assigned = this.#command.match(/\w+(?==)/g)?.slice() ?? [];
+    const changed = pairs.filter(([name, value]) => this.#given[name] !== value || assigned.includes(name));
     const copy = join(record, 'executable');
     return {
       file,

@@ -26,8 +26,6 @@ export interface Visit {
   /** The time on the machine's monotonic clock. */
   readonly monotonicNs: number;
   readonly programId: number;
-  /** Whether the machine has no other thread. */
-  readonly isAlone: boolean;
 }
 
 export interface VisitDecision {
@@ -112,8 +110,8 @@ export class BreakpointLink implements Link {
     const { type, values, payload } = readFrame(scratch, 0);
     if (type === 'reached') {
       const [executableId, offset, monotonicNs] = values;
-      const details = { programId: payload.readDoubleLE(0), isAlone: payload.readDoubleLE(8) === 1 };
-      const { stays, stallNs, goRuntime } = this.#owner.reached({ executableId, offset, monotonicNs, ...details });
+      const programId = payload.readDoubleLE(0);
+      const { stays, stallNs, goRuntime } = this.#owner.reached({ executableId, offset, monotonicNs, programId });
       this.#send([Number(stays), stallNs ?? 0], goRuntime);
     } else {
       const place = `${this.#machine.root}/proc/${values[0]}/exe`;

@@ -6,7 +6,7 @@
 export const commands = [
   /** The simulator's thread. The launcher starts a supervisor, which reports that it is ready. */
   'begin',
-  /** The seed, the rarity of stalls, and the compute limit in seconds. The payload has a byte for whether to forward file changes, and one for `stall_doublings`. */
+  /** The seed, the rarity of stalls, and the compute limit in seconds. The payload has bytes for `forwards_file_changes`, `stall_doublings`, and `defers_counting`. */
   'configure',
   /** An address at which threads may lose their turn. */
   'yieldAt',
@@ -139,7 +139,7 @@ export const events = [
   /** A process with a new executable. The payload has the path. The answer has an id, and the breakpoints as its payload. */
   'executed',
   /**
-   * That id, the offset of a breakpoint, and the time. The payload has the program, and whether the thread is the machine's only one.
+   * That id, the offset of a breakpoint, and the time. The payload has the program.
    * The answer says whether the breakpoint stays, and how long the thread stalls. With a `go_runtime` as its payload, only the goroutine does.
    */
   'reached',

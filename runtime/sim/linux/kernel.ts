@@ -87,6 +87,8 @@ export interface Kernels {
   yieldPoints?: readonly string[] | undefined;
   /** Default: `usualStalls`. */
   randomStalls?: RandomStalls;
+  /** Whether the visits of places count only once their machine has a second thread. */
+  defersCounting?: boolean;
   functionTrackerOf?: (machine: Machine) => FunctionTracker | undefined;
 }
 
@@ -117,6 +119,8 @@ export class Kernel implements Channel, CallInterceptor {
   readonly programs = new Map<number, Supervised>();
   /** Whether programs do not find /proc/self/stat, which costs as much as dozens of other calls. */
   hidesOwnStat = false;
+  /** Called after each step, with a `logged_call` for each of its system calls. */
+  onCalls = (_: Buffer): void => {};
   /** Called after a step that has written to a log. */
   onLogged = (): void => {};
   /** Called after the step in which the call was made. */
@@ -188,7 +192,8 @@ export class Kernel implements Channel, CallInterceptor {
     const { timing } = this.#owner;
     const { rarities, doublings } = this.#kernels.randomStalls ?? usualStalls;
     const settings = [timing.below(2 ** 31), timing.pick(rarities), stepLimitS] as const;
-    this.#supervisor.send('configure', settings, Buffer.of(Number(this.#forwardsFileChanges), doublings + 1));
+    const flags = [Number(this.#forwardsFileChanges), doublings + 1, Number(this.#kernels.defersCounting ?? false)];
+    this.#supervisor.send('configure', settings, Buffer.from(flags));
   }
 
   /** Returns the first of some new ids for programs and streams. */
@@ -295,6 +300,7 @@ export class Kernel implements Channel, CallInterceptor {
     }
     this.#isInStep = false;
     world.stateOf(transcriptOf).addCalls(this.#owner, frame.payload);
+    this.onCalls(frame.payload);
     const { 1: next, 2: activity } = frame.values;
     const hasLogged = activity % 2 === 1;
     this.#busyNs += Math.floor(activity / 2);

@@ -12,7 +12,7 @@ export function probeSupervisor(): Pick<Supervisor, 'leak'> {
     return supervisor.receive();
   };
   try {
-    supervisor.send('configure', [1, 1000, 10], Buffer.of(0, 1));
+    supervisor.send('configure', [1, 1000, 10], Buffer.of(0, 1, 0));
     new HostRoot(supervisor.root, { request, send: (...command) => supervisor.send(...command) });
     supervisor.send('start', [1, 1, 1], nullTerminated('/', '/bin/true', 'true'));
     let frame = request('run', [0, 1e9]);

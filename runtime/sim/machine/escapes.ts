@@ -12,6 +12,11 @@ export const escapeRule = (): { isTolerated: boolean; hasEscaped: boolean } => (
   hasEscaped: false,
 });
 
+/** The field of an escape's error that says what the program did, without the advice for targets. */
+export interface Escape {
+  readonly need: string;
+}
+
 /** Ends the run, and returns the error. `action` is a phrase such as `called child_process.spawn`. */
 export function reportEscape(incarnation: Incarnation, action: string, remedy?: string): Error {
   const { world, machine } = incarnation;
@@ -24,7 +29,7 @@ export function reportEscape(incarnation: Incarnation, action: string, remedy?: 
   const alternative = remedy === undefined ? '' : `${remedy}, or `;
   const message = `${need}, which the simulator does not support: ${alternative}use a real runtime, such as --runtime process or docker`;
   const errorOf = (): Error =>
-    couldBeSupervised ? new SupervisorNeeded(message, need) : SpecError.unsupported(message);
+    couldBeSupervised ? new SupervisorNeeded(message, need) : Object.assign(SpecError.unsupported(message), { need });
   const rule = incarnation.stateOf(escapeRule);
   rule.hasEscaped = true;
   // The program gets an error of its own, because loggers change those that they catch.

@@ -123,7 +123,7 @@ export class ProjectOverlay {
     this.#copiedBytes += stats.size;
     if (this.#copiedBytes > copiedGibibytesMax * 2 ** 30)
       throw SpecError.unsupported(
-        `--harvest would have to copy more than ${copiedGibibytesMax} GiB of ${displayText(this.#root)} to protect its files: use a smaller checkout, or one without mounts on a system that lets users mount overlayfs`,
+        `ftest would have to copy more than ${copiedGibibytesMax} GiB of ${displayText(this.#root)} to protect its files: use a smaller checkout, or one without mounts on a system that lets users mount overlayfs`,
       );
     await copyFile(path, copy, constants.COPYFILE_FICLONE);
     await utimes(copy, stats.atimeMs / 1000, stats.mtimeMs / 1000);

@@ -11,6 +11,7 @@ import { placeNameOf } from '../../../../harness/recording/code-places.ts';
 import { frameworks, symptomIn } from '../../../../harness/suite/frameworks.ts';
 import { argumentsFor, withoutVolatile } from '../../../../harness/suite/test-command.ts';
 import {
+  abortedOutcome,
   censusVisitsMax,
   type Ending,
   type TestOutcome,
@@ -18,7 +19,7 @@ import {
   type TestRun,
   type WaitingThread,
 } from '../../../../harness/suite/test-run.ts';
-import { displayMs } from '../../../../history/display.ts';
+import { displayMs, plural } from '../../../../history/display.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import { storeEntriesOf } from '../../../disk/store-entries.ts';
 import { NativeDisk } from '../../linux/files/disk.ts';
@@ -30,6 +31,7 @@ import { waitingThreadsOf } from '../../linux/places/thread-stacks.ts';
 import { type NativeLaunch, NativeProgram } from '../../linux/program.ts';
 import { withRuntimeDefaults } from '../../linux/runtime-defaults.ts';
 import { transcriptOf } from '../../linux/transcript.ts';
+import type { Escape } from '../../machine/escapes.ts';
 import { Machine } from '../../machine/incarnation.ts';
 import { linksOf } from '../../machine/network/links.ts';
 import { runAs } from '../../machine/running.ts';
@@ -53,6 +55,11 @@ const startOfDayMs = { min: 11 * 3_600_000, max: 12 * 3_600_000 };
 /** The simulated time in which a Go program must print its goroutines. */
 const dumpNs = 10_000 * nsPerMs;
 
+const checkNsMin = 100 * nsPerMs;
+
+/** The size of `struct logged_call` in the supervisor. */
+const loggedCallBytes = 4;
+
 type Verdict = Pick<TestOutcome, 'ending' | 'reason' | 'threads'>;
 
 const toNs = (ms: number): number => Math.round(ms * nsPerMs);
@@ -69,6 +76,9 @@ class SimulatedTest {
   readonly #output: KeptOutput;
   readonly #disk: NativeDisk;
   readonly #hits: number[];
+  readonly #callHash = createHash('sha1');
+  #calls = 0;
+  #lastCallNs = 0;
 
   constructor(world: World, program: TestProgram, run: TestRun, output: KeptOutput) {
     const { threadsMs = callStallMs, loopbackMs = 0, diskMs } = run.delays;
@@ -79,7 +89,11 @@ class SimulatedTest {
     this.#hits = run.stalls.map(() => 0);
     world.wallClock.startMs = run.dayMs + world.randomStream('start').between(startOfDayMs.min, startOfDayMs.max);
     const doublings = Math.max(0, 31 - Math.clz32(threadsMs / callStallMs));
-    Object.assign(world.stateOf(kernelsOf), { yieldPoints: run.yieldAt, randomStalls: { ...usualStalls, doublings } });
+    Object.assign(world.stateOf(kernelsOf), {
+      yieldPoints: run.yieldAt,
+      randomStalls: { ...usualStalls, doublings },
+      defersCounting: true,
+    });
     const machine = new Machine(world, machineName, '10.0.0.1');
     const links = world.stateOf(linksOf);
     links.add(machine, []);
@@ -87,12 +101,19 @@ class SimulatedTest {
     links.between(machine, machine).loopbackDelayNsMax = toNs(loopbackMs);
     this.#disk = new NativeDisk(machine, false);
     this.#disk.fixedSyncNs = diskMs === undefined ? fastSyncNs : toNs(diskMs);
+    // A transcript has the times of the steps, which depend on other events, such as the arming of a stall that never fires.
+    world.stateOf(transcriptOf).isKept = false;
+    this.#disk.kernel.onCalls = (calls) => {
+      this.#calls += calls.length / loggedCallBytes;
+      this.#callHash.update(calls);
+      if (calls.length > 0) this.#lastCallNs = this.#disk.kernel.now;
+    };
   }
 
   async perform(): Promise<TestOutcome> {
     const world = this.#world;
     const { places } = this.#disk.kernel;
-    if (this.#run.takesCensus) places.beginCensus(censusVisitsMax, true);
+    if (this.#run.takesCensus) places.beginCensus(censusVisitsMax);
     this.#armStalls();
     const hash = createHash('sha1');
     let exited = (_: number): void => {};
@@ -106,15 +127,9 @@ class SimulatedTest {
       exited,
     });
     running.endInput();
-    const code = await Promise.race([exit, this.#after(toNs(this.#run.limitMs))]);
-    const simulatedMs = world.now / nsPerMs;
-    // The times of the steps depend on the simulator's other events, such as the arming of a stall that never fires.
-    const calls =
-      world
-        .stateOf(transcriptOf)
-        .finish()
-        ?.steps.map((step) => step[2]) ?? [];
-    const digest = hash.copy().update(calls.join(''), 'latin1').digest('hex');
+    const code = await Promise.race([exit, this.#untilLimit()]);
+    const [simulatedMs, calls] = [this.#lastCallNs / nsPerMs, this.#calls];
+    const digest = hash.copy().update(this.#callHash.copy().digest()).digest('hex');
     const verdict = code === undefined ? await this.#examineHang(running, exit) : this.#verdictOf(code);
     const output = verdict.ending === 'passed' ? '' : this.#output.text;
     return {
@@ -122,6 +137,7 @@ class SimulatedTest {
       symptom: verdict.ending === 'failed' ? symptomIn(output) : '',
       output,
       simulatedMs,
+      calls,
       hits: this.#hits,
       digest,
       unmodelled: world.stateOf(unmodelledFeaturesOf).all,
@@ -131,6 +147,15 @@ class SimulatedTest {
 
   #after(ns: number): Promise<undefined> {
     return new Promise((resolve) => this.#world.harness.after(ns, () => resolve(undefined)));
+  }
+
+  /** Resolves when the run has reached one of its limits. The checks become rarer, so that an idle wait costs little. */
+  async #untilLimit(): Promise<undefined> {
+    const world = this.#world;
+    const limitNs = toNs(this.#run.limitMs);
+    while (world.now < limitNs && this.#calls <= this.#run.callsMax)
+      await this.#after(Math.min(limitNs - world.now, Math.max(checkNsMin, Math.floor(world.now / 8))));
+    return undefined;
   }
 
   #armStalls(): void {
@@ -181,11 +206,20 @@ class SimulatedTest {
     return verdict('failed', describeExit(code));
   }
 
+  #endingAtLimit({ processes }: NativeProgram): Omit<Verdict, 'threads'> {
+    const { limitMs, callsMax } = this.#run;
+    const elapsedMs = this.#world.now / nsPerMs;
+    if (this.#disk.kernel.isIdle && processes!.timers().length === 0)
+      return { ending: 'deadlock', reason: 'deadlocked' };
+    if (elapsedMs >= limitMs / 10)
+      return { ending: 'hang', reason: `did not end within ${displayMs(elapsedMs)} of simulated time` };
+    const reason = `the test made more than ${plural(callsMax, 'system call')} within ${displayMs(elapsedMs)} of simulated time`;
+    return { ending: 'aborted', reason };
+  }
+
   async #examineHang(running: NativeProgram, exit: Promise<number>): Promise<Verdict> {
     const { kernel } = this.#disk;
-    const ending = kernel.isIdle
-      ? ({ ending: 'deadlock', reason: 'deadlocked' } as const)
-      : ({ ending: 'hang', reason: `did not end within ${displayMs(this.#run.limitMs)} of simulated time` } as const);
+    const ending = this.#endingAtLimit(running);
     if (this.#program.framework === 'go') {
       running.deliverSignal(constants.signals.SIGQUIT);
       await Promise.race([exit, this.#after(dumpNs)]);
@@ -209,17 +243,10 @@ export async function runTest(program: TestProgram, run: TestRun): Promise<TestO
     });
   } catch (error) {
     if (!hasMachine && !(error instanceof SupervisorFailed)) throw error;
+    const { need, message } = error as Error & Partial<Escape>;
     return {
-      ending: 'aborted',
-      // The advice of the simulator's refusals is about targets.
-      reason: (error as Error).message.replace(/^test /, '').replace(/: use a real runtime.*/s, ''),
-      symptom: '',
+      ...abortedOutcome(need === undefined ? message : `the ${need}, which the simulator does not support`),
       output: output.text,
-      simulatedMs: 0,
-      hits: run.stalls.map(() => 0),
-      digest: '',
-      threads: [],
-      unmodelled: [],
       ...(error instanceof ProgramHung && error.yieldAt && { yieldAt: error.yieldAt }),
     };
   }

@@ -12,10 +12,13 @@ export interface Instruction {
   readonly target: number | undefined;
   /** The address of the memory that it uses, if that is relative to the instruction, as for a global variable. */
   readonly operand: number | undefined;
+  /** Whether it may change that memory. */
+  readonly writes: boolean;
   readonly isAtomic: boolean;
 }
 
 let loaded: typeof Iced | undefined;
+let infoFactory: Iced.InstructionInfoFactory | undefined;
 
 /** Returns nothing if the range is not entirely code, because a breakpoint in data would corrupt the program. */
 export function instructionsOf(elf: ElfFile, start: number, end: number): readonly Instruction[] {
@@ -40,6 +43,14 @@ export function instructionsOf(elf: ElfFile, start: number, end: number): readon
   }
 }
 
+function writesFirstOperand({ InstructionInfoFactory, OpAccess }: typeof Iced, decoded: Iced.Instruction): boolean {
+  infoFactory ??= new InstructionInfoFactory();
+  const info = infoFactory.info(decoded);
+  const access = info.op0Access;
+  info.free();
+  return [OpAccess.Write, OpAccess.CondWrite, OpAccess.ReadWrite, OpAccess.ReadCondWrite].includes(access);
+}
+
 function describe(iced: typeof Iced, decoded: Iced.Instruction, address: number): Instruction {
   const { Mnemonic, OpKind } = iced;
   const { mnemonic, op0Kind } = decoded;
@@ -52,6 +63,7 @@ function describe(iced: typeof Iced, decoded: Iced.Instruction, address: number)
     flow: mnemonic === Mnemonic.Call ? 'call' : mnemonic === Mnemonic.Jmp ? 'jump' : isDirect ? 'branch' : 'other',
     target: isDirect ? Number(decoded.nearBranchTarget) : undefined,
     operand: usesGlobal ? Number(decoded.ipRelMemoryAddress) : undefined,
+    writes: usesGlobal && op0Kind === OpKind.Memory && writesFirstOperand(iced, decoded),
     isAtomic: isExchange || decoded.hasLockPrefix,
   };
 }

@@ -5,8 +5,10 @@
  * or Go's scheduler may do the same at any time. Shared libraries, dependencies, and generated code have no places. Nothing here changes a
  * run until a stall fires.
  */
+import { statSync } from 'node:fs';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import type { PlaceCensus } from '../../../../harness/recording/code-places.ts';
+import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import type { PlaceStall, PlaceStalls } from '../../machine/failpoints.ts';
 import { runAs } from '../../machine/running.ts';
 import {
@@ -23,6 +25,8 @@ import { type PlaceTable, placeTableAt, type TablePlace } from './place-table.ts
 
 interface Executable {
   readonly path: string;
+  /** Shows whether another file has replaced it since. */
+  readonly identity: string | undefined;
   readonly coverage: TrackedExecutable | undefined;
   /** A string is the reason why it has no places. It is read only when a stall or a census needs it. */
   table?: PlaceTable | string;
@@ -37,12 +41,13 @@ interface ArmedStall {
 
 interface Census {
   readonly visitsMax: number;
-  readonly skipsAlone: boolean;
-  readonly reached: Map<TablePlace, { visitsAlone: number; timesNs: number[] }>;
+  readonly timesNs: Map<TablePlace, number[]>;
 }
 
-/** A place that is this hot before a second thread starts is not counted any further. */
-const visitsAloneMax = 256;
+function identityOf(path: string): string | undefined {
+  const stats = orUndefined(() => statSync(path));
+  return stats && `${stats.ino} ${stats.size} ${stats.mtimeMs}`;
+}
 
 const isExhausted = ({ stall, visits }: ArmedStall): boolean => visits >= stall.skip + stall.count;
 
@@ -65,18 +70,14 @@ export class MachinePlaces implements BreakpointOwner, PlaceStalls {
       typeof table === 'string' ? [[realPathOf(path), table] as const] : [],
     );
     return {
-      places: [...(this.#census?.reached ?? [])].map(([{ place }, visits]) => ({ place, ...visits })),
+      places: [...(this.#census?.timesNs ?? [])].map(([{ place }, timesNs]) => ({ place, timesNs })),
       withoutPlaces: Object.fromEntries(reasons),
     };
   }
 
-  /**
-   * Records this many visits of each place from now on.
-   *
-   * @param skipsAlone Whether visits are only counted until the machine has a second thread.
-   */
-  beginCensus(visitsMax: number, skipsAlone = false): void {
-    this.#census = { visitsMax, skipsAlone, reached: new Map() };
+  /** Records this many visits of each place from now on. */
+  beginCensus(visitsMax: number): void {
+    this.#census = { visitsMax, timesNs: new Map() };
     this.#plant((table) => [...table.byName.values()].flatMap(({ breakpoints }) => breakpoints));
   }
 
@@ -92,7 +93,7 @@ export class MachinePlaces implements BreakpointOwner, PlaceStalls {
   }
 
   executed(path: string, place: string): ReturnType<BreakpointOwner['executed']> {
-    const executable = { path, coverage: this.#tracker?.executed(path, place) };
+    const executable = { path, identity: identityOf(place), coverage: this.#tracker?.executed(path, place) };
     const id = this.#executables.push(executable) - 1;
     const needsPlaces = this.#armed.length > 0 || this.#census !== undefined;
     const table = needsPlaces ? this.#tableOf(executable, place) : undefined;
@@ -116,15 +117,11 @@ export class MachinePlaces implements BreakpointOwner, PlaceStalls {
   }
 
   /** Returns whether the census wants further visits. */
-  #count(place: TablePlace, { isAlone, monotonicNs }: Visit): boolean {
+  #count(place: TablePlace, { monotonicNs }: Visit): boolean {
     if (this.#census === undefined) return false;
-    const { visitsMax, reached, skipsAlone } = this.#census;
-    const visits = getOrInsert(reached, place, () => ({ visitsAlone: 0, timesNs: [] as number[] }));
-    const isFull = (): boolean => visits.timesNs.length >= visitsMax || visits.visitsAlone >= visitsAloneMax;
-    if (isFull()) return false;
-    if (skipsAlone && isAlone && visits.timesNs.length === 0) visits.visitsAlone++;
-    else visits.timesNs.push(this.#kernel.worldTimeOf(monotonicNs));
-    return !isFull();
+    const timesNs = getOrInsert(this.#census.timesNs, place, (): number[] => []);
+    if (timesNs.length < this.#census.visitsMax) timesNs.push(this.#kernel.worldTimeOf(monotonicNs));
+    return timesNs.length < this.#census.visitsMax;
   }
 
   /** If several stalls are due at one visit, their times add up. */
@@ -155,7 +152,7 @@ export class MachinePlaces implements BreakpointOwner, PlaceStalls {
   }
 
   #tableOf(executable: Executable, place: string): PlaceTable | undefined {
-    executable.table ??= placeTableAt(place);
+    executable.table ??= identityOf(place) === executable.identity ? placeTableAt(place) : 'replaced while it ran';
     return typeof executable.table === 'string' ? undefined : executable.table;
   }
 }

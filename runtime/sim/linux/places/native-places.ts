@@ -59,7 +59,7 @@ export class NativePlaces {
   }
 
   #operationOf(symbol: ElfSymbol, instruction: Instruction): Operation | undefined {
-    const { address, flow, target, operand, isAtomic } = instruction;
+    const { address, flow, target, operand, writes, isAtomic } = instruction;
     const operation = (name: string, synchronizes: boolean): Operation => ({
       instruction,
       frame: this.#index.frameAt(symbol, address),
@@ -73,7 +73,7 @@ export class NativePlaces {
     // Unoptimized code may load a function's address just before it calls it.
     if (name !== undefined) return operation(name, flow === 'call');
     const variable = operand === undefined ? undefined : this.#variableAt(operand);
-    return variable && operation(`an access to ${this.#index.nameOf(variable)}`, false);
+    return variable && operation(`${writes ? 'a write to' : 'a read of'} ${this.#index.nameOf(variable)}`, false);
   }
 
   #operationNameAt(address: number): string | undefined {

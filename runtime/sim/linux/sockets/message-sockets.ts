@@ -126,7 +126,7 @@ export class UdpSocket extends MessageSocket {
     if (error !== 0) return -error;
     if (this.#isWriteShutDown) return failure('EPIPE');
     this.owner.world.stateOf(transcriptOf).addOutput(bytes);
-    if (to.address === nameServer.address) return this.#answerQuery(bytes);
+    if (to.address === nameServer.address && to.port === nameServer.port) return this.#answerQuery(bytes);
     const { source, destination } = this.routeTo(to);
     return this.#socket.send(bytes, destination, source) ? bytes.length : failure('EMSGSIZE');
   }

@@ -10,6 +10,9 @@ enum { TRAP = 0xcc, CHUNK_BYTES = 65536 };
 
 bool has_planted_breakpoints;
 
+/* Set until the machine has a second thread, if visits are to be counted only from then on. */
+SAVED bool defers_counting;
+
 /* The values of `kind`. A visit of a counted breakpoint may cause a stall, so only the thread's own run may make one. */
 enum { ONE_SHOT, COUNTED, REMOVED };
 
@@ -87,7 +90,8 @@ static void write_chunk(const struct thread *leader, int memory, const struct br
   if (read_memory(leader, start, code, length) != length) return;
   for (const struct breakpoint *each = first; each <= last; each++) {
     uint8_t *byte = &code[each->offset - first->offset];
-    if (plants && each->kind != REMOVED && *byte == each->original_byte) *byte = TRAP;
+    bool is_due = each->kind == ONE_SHOT || (each->kind == COUNTED && !defers_counting);
+    if (plants && is_due && *byte == each->original_byte) *byte = TRAP;
     if (!plants && *byte == TRAP) *byte = each->original_byte;
   }
   if (pwrite(memory, code, length, start) == length) return;
@@ -112,6 +116,15 @@ void plant_breakpoints(struct thread *leader) {
   // A process without an entry point is still a copy of the supervisor.
   leader->breakpoints = leader->entry_point != 0 ? table_of(leader->id) : NULL;
   if (leader->breakpoints != NULL) write_all(leader, leader->breakpoints->list, true);
+}
+
+/* Called when a thread has started another thread or a process. */
+void begin_counting(void) {
+  if (!defers_counting) return;
+  defers_counting = false;
+  for (const struct thread *thread = threads; thread != NULL; thread = thread->next) {
+    if (thread == thread->leader && thread->breakpoints != NULL) write_all(thread, thread->breakpoints->list, true);
+  }
 }
 
 bool has_breakpoints(const struct thread *thread) {
@@ -174,9 +187,9 @@ struct decision {
 static struct decision report_visit(const struct thread *thread, struct breakpoint *breakpoint) {
   // Each process has its own copy of a breakpoint, which may outlast its removal.
   if (breakpoint->kind == REMOVED) return (struct decision){0};
-  double details[] = {thread->program, threads->next == NULL};
-  struct frame answer, question = {REACHED, sizeof details, {thread->leader->breakpoints->id, breakpoint->offset, shared->now}};
-  void *runtime = ask_out_of_band(question, details, &answer);
+  double program = thread->program;
+  struct frame answer, question = {REACHED, sizeof program, {thread->leader->breakpoints->id, breakpoint->offset, shared->now}};
+  void *runtime = ask_out_of_band(question, &program, &answer);
   struct decision decision = {.stall = answer.values[1], .is_goroutine = answer.length == sizeof decision.runtime};
   if (decision.is_goroutine) memcpy(&decision.runtime, runtime, sizeof decision.runtime);
   free(runtime);
@@ -223,7 +236,10 @@ static int step_over(struct thread *thread, uint64_t address, uint8_t original_b
   } while (status != GONE && status >> 16 == PTRACE_EVENT_STOP && !is_group_stop(status));
   if (status == GONE) return status;
   patch_code(thread, address, TRAP, 1);
-  return status >> 8 == SIGTRAP ? NOT_SPINNING : status;
+  if (status >> 8 == SIGTRAP) return NOT_SPINNING;
+  // A signal has come first, after which the thread returns to the breakpoint.
+  thread->reported_address = address;
+  return status;
 }
 
 /* Handles a stop at a breakpoint, and returns NOT_SPINNING, SUSPENDED, or a further stop. Returns any other status unchanged. */
@@ -239,16 +255,16 @@ int pass_breakpoint(struct thread *thread, int status) {
   rewind_trap(thread);
   if (continue_goroutine_stall(thread)) return thread->wait == STALLED ? SUSPENDED : NOT_SPINNING;
 
-  bool is_reported = thread->stalled_at == address;
-  if (is_reported) thread->stalled_at = 0;
+  bool is_reported = thread->reported_address == address;
+  if (is_reported) thread->reported_address = 0;
   struct decision decision = is_reported ? (struct decision){0} : report_visit(thread, breakpoint);
   bool stays = breakpoint->kind != REMOVED;
   if (!stays) patch_code(thread, address, breakpoint->original_byte, 1);
   if (decision.stall == 0) return stays ? step_over(thread, address, breakpoint->original_byte) : NOT_SPINNING;
 
-  uint64_t stalled_at = stays ? address : 0;
-  if (decision.is_goroutine && begin_goroutine_stall(thread, &decision.runtime, decision.stall, stalled_at)) return NOT_SPINNING;
-  thread->stalled_at = stalled_at;
+  uint64_t reported_address = stays ? address : 0;
+  if (decision.is_goroutine && begin_goroutine_stall(thread, &decision.runtime, decision.stall, reported_address)) return NOT_SPINNING;
+  thread->reported_address = reported_address;
   stall_at_failpoint(thread, decision.stall);
   return SUSPENDED;
 }

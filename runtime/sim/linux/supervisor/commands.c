@@ -45,6 +45,7 @@ static bool apply_general_command(const struct frame *frame, char *payload) {
       compute_limit_seconds = third;
       forwards_file_changes = payload[0];
       stall_doublings = payload[1];
+      defers_counting = payload[2];
       start_spin_timer();
       return true;
     case YIELD_AT:

@@ -217,6 +217,7 @@ void adopt_child(struct thread *parent, int event) {
   child->leader->breakpoints = parent->leader->breakpoints;
   parent->has_forked |= !is_sibling;
   await_first_stop(id);
+  begin_counting();
   if (event != PTRACE_EVENT_VFORK) return;
   parent->vfork_child = id;
   suspend(parent, AWAITS_EXEC, NEVER);
@@ -237,7 +238,7 @@ void prepare_new_image(struct thread *thread) {
   if (thread != leader) remove_thread(thread, 0);
   wake(leader);
   leader->is_in_call = leader->has_changed_registers = false;
-  leader->breakpoint_count = leader->stalled_at = 0;
+  leader->breakpoint_count = leader->reported_address = 0;
   forget_goroutine_stalls(leader);
   release_vfork_parent(leader->id);
   wake_changed_futexes();

@@ -92,7 +92,7 @@ struct go_runtime {
   int64_t enter_syscall, exit_syscall, return_address, frame_bytes;
 };
 /* Called at a point where Go may preempt the goroutine. Returns false if it cannot be stalled without its thread. */
-bool begin_goroutine_stall(struct thread *thread, const struct go_runtime *runtime, int64_t duration, uint64_t stalled_at);
+bool begin_goroutine_stall(struct thread *thread, const struct go_runtime *runtime, int64_t duration, uint64_t reported_address);
 /* Called at each breakpoint. Returns whether that is a stage of a goroutine's stall. */
 bool continue_goroutine_stall(struct thread *thread);
 /* Ends those stalls of a process at once that have not yet suspended their threads. */

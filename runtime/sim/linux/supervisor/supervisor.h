@@ -109,8 +109,8 @@ struct thread {
   uint64_t last_spin;
   /* The number of yield points for which it has breakpoints. */
   int breakpoint_count;
-  /* The address of a breakpoint at which it has stalled, and whose instruction it has yet to execute, or 0. */
-  uint64_t stalled_at;
+  /* The address of a breakpoint whose visit has been reported, and whose instruction it has yet to execute, or 0. */
+  uint64_t reported_address;
   int consecutive_yields;
   /* Whether its last stop has ended a turn in a loop that reads the clock. */
   bool polls_clock;
@@ -187,8 +187,9 @@ void share_processor(pid_t simulator);
 void start_pinning_process(void);
 
 /* breakpoints.c */
-extern bool has_planted_breakpoints;
+extern bool has_planted_breakpoints, defers_counting;
 void plant_breakpoints(struct thread *leader);
+void begin_counting(void);
 bool has_breakpoints(const struct thread *thread);
 void remove_breakpoints(const struct thread *leader);
 void add_breakpoints(int64_t id, void *items, size_t bytes);

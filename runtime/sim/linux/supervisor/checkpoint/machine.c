@@ -39,6 +39,7 @@ void save_machine(const char *path) {
   create_image(path);
   for (const struct thread *thread = threads; thread != NULL; thread = thread->next) {
     if (thread->is_stopped) refuse_state("a process that a signal has stopped");
+    if (thread->goroutine_stalls != NULL) refuse_state("a stalled goroutine");
     if (thread == thread->leader) remove_breakpoints(thread);
   }
   open_tree_for_transfer();

@@ -16,8 +16,8 @@ struct goroutine_stall {
   /* The stack pointer in the added frame, which identifies the goroutine. */
   uint64_t frame;
   uint64_t exit_syscall, return_address;
-  /* The thread's `stalled_at` after the stall. */
-  uint64_t stalled_at;
+  /* The thread's `reported_address` after the stall. */
+  uint64_t reported_address;
   int64_t duration;
   bool has_stalled;
   register_values registers;
@@ -40,7 +40,7 @@ static bool has_room(const struct thread *thread, uint64_t frame) {
   return frame >= bounds[0] + CALL_STACK_BYTES && thread->registers.rsp <= bounds[1];
 }
 
-bool begin_goroutine_stall(struct thread *thread, const struct go_runtime *runtime, int64_t duration, uint64_t stalled_at) {
+bool begin_goroutine_stall(struct thread *thread, const struct go_runtime *runtime, int64_t duration, uint64_t reported_address) {
   const struct user_regs_struct *r = &thread->registers;
   uint64_t entry = thread->leader->entry_point, frame = r->rsp - sizeof r->rip - runtime->frame_bytes;
   uint64_t roots[] = {r->rax, r->rcx, r->rdx, r->rbx, r->rsi, r->rdi, r->r8, r->r9, r->r10, r->r11, r->r12, r->r13, r->r14, r->r15};
@@ -53,7 +53,7 @@ bool begin_goroutine_stall(struct thread *thread, const struct go_runtime *runti
     .frame = frame,
     .exit_syscall = entry + runtime->exit_syscall,
     .return_address = entry + runtime->return_address,
-    .stalled_at = stalled_at,
+    .reported_address = reported_address,
     .duration = duration,
     .registers = *r,
     .next = thread->leader->goroutine_stalls,
@@ -71,7 +71,7 @@ static void restore_goroutine(struct thread *thread, struct goroutine_stall *sta
   stall->registers.gs_base = thread->registers.gs_base;
   thread->registers = stall->registers;
   thread->has_changed_registers = true;
-  thread->stalled_at = stall->stalled_at;
+  thread->reported_address = stall->reported_address;
   struct iovec vectors = {stall->vector_state, stall->vector_bytes};
   TRACE(PTRACE_SETREGSET, thread->id, NT_X86_XSTATE, &vectors);
 }

@@ -83,6 +83,14 @@ def reuse_port_spreads_senders():
 
 
 @probe
+def other_port_of_the_name_server():
+    receiver = udp(('127.0.0.11', 0))
+    udp().sendto(b'not a query', receiver.getsockname())
+    settle()
+    return answer(receiver.recv, 20, MSG_DONTWAIT)
+
+
+@probe
 def broadcast_needs_its_option():
     return udp().sendto(b'x', ('127.255.255.255', 1999))
 
