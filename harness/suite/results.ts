@@ -50,6 +50,7 @@ export const testStatuses = [
 
 export type TestStatus = (typeof testStatuses)[number];
 
+/** What the search has shown about one test. */
 export interface TestResult<Finding = StoredSuiteFinding> extends FailureRate {
   readonly test: TestId;
   readonly status: TestStatus;
