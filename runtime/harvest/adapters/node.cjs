@@ -138,6 +138,15 @@ function followSqlite() {
   };
 }
 
+let hasReportedBuiltInSqlite = false;
+
+/** ftest does not read this driver's rows. Loading it in order to patch it would print a warning. */
+function reportBuiltInSqlite() {
+  if (hasReportedBuiltInSqlite || !process.moduleLoadList?.includes('NativeModule sqlite')) return;
+  hasReportedBuiltInSqlite = true;
+  write({ event: 'sqlite', place: 'node:sqlite' });
+}
+
 let reportedVariables;
 
 function reportVariables() {
@@ -154,6 +163,7 @@ function reportVariables() {
 function record(request, response, describe) {
   const { method, url, originalUrl = url, headers } = request;
   reportVariables();
+  reportBuiltInSqlite();
   const id = ++lastId;
   const pairs = Object.entries(headers).flatMap(([name, values]) =>
     [values].flat().map((each) => [name, String(each)]),

@@ -12,11 +12,13 @@ const hasRails = spawnSync('ruby', ['-e', '%w[railties activerecord sqlite3].eac
 const pathOf = (relative) => fileURLToPath(new URL(relative, import.meta.url));
 const adapters = pathOf('../../harvest/adapters');
 
-async function usesOf(program, args, variables = {}) {
+async function eventsOf(program, args, variables = {}) {
   const cwd = folderWith({});
   await execa(program, args, { cwd, env: { ...recordingVariables(adapters, cwd, {}), ...variables } });
-  return [...new AdapterLogs(cwd).read()].flatMap(([, { sqlite = [] }]) => sqlite);
+  return [...new AdapterLogs(cwd).read()].map(([, event]) => event);
 }
+
+const usesIn = (events) => events.flatMap(({ sqlite = [] }) => sqlite);
 
 const setUp = `CREATE TABLE items (id integer PRIMARY KEY AUTOINCREMENT, name text, big integer, bytes blob);
   INSERT INTO items VALUES (1, 'Zoë', 9007199254740993, X'00ff'), (9, NULL, NULL, NULL); DELETE FROM items WHERE id = 9`;
@@ -53,7 +55,9 @@ test.skipIf(!runners || !node).each([
   ['better-sqlite3', direct],
   ['a driver like sqlite3', withCallbacks],
 ])('%s yields the rows before the first write, and the statements with their values', async (_, driver) => {
-  const [use, ...others] = await usesOf(node, ['-e', suiteWith(driver)]);
+  const events = await eventsOf(node, ['-e', suiteWith(driver)]);
+  expect(events.some(({ place }) => place === 'node:sqlite')).toBe(driver.includes('node:sqlite'));
+  const [use, ...others] = usesIn(events);
   expect(others).toEqual([]);
   expect(use.statements.slice(0, 2)).toEqual([
     `UPDATE "items" SET name = 'Ann''s' WHERE id = 1`,
@@ -69,7 +73,7 @@ test.skipIf(!runners || !node).each([
 
 test.skipIf(!hasRails)('Rails yields the uncommitted rows before the first write', async () => {
   const suite = pathOf('../../../engine/races/testing/harvest/rails/suite.rb');
-  const uses = await usesOf('ruby', [suite], { DATABASE_URL: 'sqlite3::memory:' });
+  const uses = usesIn(await eventsOf('ruby', [suite], { DATABASE_URL: 'sqlite3::memory:' }));
   const data = { tables: [{ name: 'counters', rows: [['7', '100', 'ann']] }], sequences: { counters: '7' } };
   expect(uses).toMatchObject([{ data }, { data }]);
   expect(uses.flatMap(({ statements }) => statements)).toContainEqual(expect.stringMatching(/^UPDATE .* = 105 /));
