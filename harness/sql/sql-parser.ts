@@ -3,6 +3,7 @@
 import type { ParseResult } from 'libpg-query';
 import { secretMask } from '../secrets/secrets.ts';
 import { orUndefined } from '../support/or-undefined.ts';
+import type { SqlProtocol } from '../systems/database-protocol.ts';
 import { asPostgresSyntax } from './mysql-translation.ts';
 
 let parse: ((sql: string) => ParseResult) | undefined;
@@ -22,14 +23,19 @@ export async function loadSqlParser(): Promise<void> {
   }
 }
 
-/** Returns a tree with exact strings, or undefined if the SQL is malformed or the parser is not loaded. */
-export const exactTreeOf = (sql: string): ParseResult | undefined =>
-  orUndefined(() => (sql.includes('`') ? undefined : parse?.(sql))) ??
-  orUndefined(() => parse?.(asPostgresSyntax(sql)));
+/**
+ * Returns a tree with exact strings, or undefined if the SQL is malformed or the parser is not loaded. MySQL's `FROM user` is
+ * also valid in PostgreSQL, but names no table there, so the protocol decides which reading is tried first.
+ */
+export function exactTreeOf(sql: string, protocol?: SqlProtocol): ParseResult | undefined {
+  const asGiven = () => orUndefined(() => (sql.includes('`') ? undefined : parse?.(sql)));
+  const translated = () => orUndefined(() => parse?.(asPostgresSyntax(sql)));
+  return protocol === 'mysql' ? (translated() ?? asGiven()) : (asGiven() ?? translated());
+}
 
 /** Like `exactTreeOf`, but its locations are indexes in `sql`. The parser counts bytes, so other alphabets become `x`. */
-export const syntaxTreeOf = (sql: string): ParseResult | undefined =>
-  exactTreeOf(sql.replace(/[\u0080-\uffff]/g, 'x').replaceAll(secretMask, '"*"'));
+export const syntaxTreeOf = (sql: string, protocol?: SqlProtocol): ParseResult | undefined =>
+  exactTreeOf(sql.replace(/[\u0080-\uffff]/g, 'x').replaceAll(secretMask, '"*"'), protocol);
 
 /** Returns the children of a node or a list, each with the name of its field or type. */
 export const fieldsOf = (node: object): readonly (readonly [string, object])[] =>

@@ -109,7 +109,7 @@ function emptiesOf(statement: Node, sql: string): Footprint['empties'] {
 
 /** Takes a single statement. Returns undefined if the parser cannot read it, or is not loaded. */
 export function parsedFootprintOf(sql: string, protocol: SqlProtocol): Footprint | undefined {
-  const statement = syntaxTreeOf(sql)?.stmts?.[0]?.stmt;
+  const statement = syntaxTreeOf(sql, protocol)?.stmts?.[0]?.stmt;
   if (statement === undefined) return undefined;
   if (!executingTypes.some((type) => type in statement)) return withoutResources('other');
   // The tree has lost the case of MySQL's names, so they are read from the text.
