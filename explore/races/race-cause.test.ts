@@ -135,6 +135,19 @@ describe('a race', () => {
     expect((await causeOf({ ...race, steps }, ...experiments)).conflicts).toEqual([{ from: deciding, to: 6 }]);
   });
 
+  test("is not blamed on a read after its request's last write", async () => {
+    const clear = (request) => sql(request, 'UPDATE accounts SET is_default = false WHERE is_default');
+    const list = (...rows) => sql(1, 'SELECT id FROM accounts', returning(...rows));
+    const [add, second] = [insert(0, 'accounts'), [clear(1), insert(1, 'accounts')]];
+    const steps = [clear(0), held(add), ...second, list({ id: 1 }), released(add), add];
+    const { conflicts } = await causeOf(
+      { steps, hold: before(add) },
+      [after(add), passingRun([clear(0), add, ...second, list({ id: 1 }, { id: 2 })])],
+      [before(add), failingRun(steps)],
+    );
+    expect(conflicts).toEqual([{ from: 2, to: 6 }]);
+  });
+
   test('is not blamed on background polls', async () => {
     const backgroundSites = other.map((step) => before(step).site);
     expect(await causeOf({ ...race, backgroundSites }, ...laterHold)).toMatchObject(unconfirmed);
@@ -152,10 +165,10 @@ describe('a race', () => {
     ['a read', sql(1, 'SELECT id FROM accounts', returning()), returning({ id: 1 })],
     ['a write that is refused later', setBalance(1, 1), { result: { error: { kind: 'other' } } }],
   ])('is blamed on %s rather than on an insert that succeeds in both orders', async (_, step, laterResult) => {
-    const steps = [held(write), insert(1, 'accounts'), step, released(write), write];
+    const steps = [held(write), insert(1, 'accounts'), step, insert(1, 'notes'), released(write), write];
     const swapped = passingRun([write, insert(1, 'accounts'), { ...step, ...laterResult }]);
     const cause = await causeOf({ ...race, steps }, [after(write), swapped], [race.hold, failingRun(steps)]);
-    expect(cause.conflicts).toEqual([{ from: 2, to: 4 }]);
+    expect(cause.conflicts).toEqual([{ from: 2, to: 5 }]);
   });
 
   test.each([

@@ -159,13 +159,26 @@ export class RaceCause {
       control: new Statements(control.steps),
       places: this.#suspect.places,
     };
-    const conflicts = candidates.flatMap((early) => confirmedConflict(experiment, early, partnersOf(early)) ?? []);
+    const conflicts = candidates
+      .filter((early) => !this.#decidesOnlyReply(early, experiment.swapped))
+      .flatMap((early) => confirmedConflict(experiment, early, partnersOf(early)) ?? []);
     const isRefusedIfLater = ({ early }: Conflict): boolean =>
       !hasFailed(early) && hasFailed(experiment.swapped.counterpartOf(early, this.#failing)!);
     // The experiment moves a whole transaction, in which many inserts succeed in either order.
     const [first] = conflicts;
     if (first === undefined || isRead(first.early)) return first;
     return conflicts.find((each) => isRead(each.early) || isRefusedIfLater(each)) ?? first;
+  }
+
+  /** A read cannot cause a difference in the data if its request neither writes nor commits afterwards, in either order. */
+  #decidesOnlyReply(step: Step, swapped: Statements): boolean {
+    if (!isAboutData(this.#suspect) || this.#tables.length === 0 || !isRead(step)) return false;
+    const mayWriteAfter = (run: Statements, read: Step | undefined): boolean =>
+      read?.request === undefined ||
+      run
+        .after(read)
+        .some((each) => (isWrite(each) || isCommit(each)) && (each.request ?? read.request) === read.request);
+    return !mayWriteAfter(this.#failing, step) && !mayWriteAfter(swapped, swapped.counterpartOf(step, this.#failing));
   }
 
   /** The experiment has the same order, except that the first statement ends before the second begins. */
