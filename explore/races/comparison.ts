@@ -50,6 +50,8 @@ export class Comparison {
   hasShutOut = false;
   /** The orders in which the second request has waited for a lock before it changed anything. */
   readonly lockedOutIn = new Set<RaceOrder>();
+  /** Whether a run has suggested that one copy of the application serves only one of the requests at a time. */
+  hasQueued = false;
   readonly #test: RecordedTest;
   readonly #pair: Pair;
   readonly #serial: SerialRuns;
@@ -76,6 +78,7 @@ export class Comparison {
     if (this.#pair.expectsOnce && order.holds.length === 0 && run.replies.some(mayRefuseSignature))
       this.#test.gaps.add('refused-delivery', [this.#pair.first.name]);
     this.hasShutOut ||= run.wasShutOut;
+    this.hasQueued ||= run.wasQueued === true && order.copies === 1;
     if (run.wasLockedOut) this.lockedOutIn.add(order);
     this.#test.gaps.add('short-lived-keys', allowances.expiringKeys.rule([run]));
     const suspect = await this.#examine(run, order);

@@ -128,6 +128,24 @@ export function postponedBehindLock(order: StagedOrder, locked: StagedOrder): St
   return isSameLock && likelyStages.includes(order.stage) ? { ...order, stage: 'other-statements' } : order;
 }
 
+/**
+ * Exchanges the first two stages, for an application whose copies serve one request at a time, as Gunicorn's default worker does.
+ * The locksteps stay in front, because the requests may only be waiting for the same connection.
+ */
+export function withTwoCopiesFirst(orders: readonly StagedOrder[]): readonly StagedOrder[] {
+  const promoted = orders.filter(({ stage }) => stage === 'two-copies');
+  if (promoted.length === 0) return orders;
+  const postponed = (order: StagedOrder): StagedOrder =>
+    order.stage === 'first-writes' && !order.needsSharedConnection ? { ...order, stage: 'two-copies' } : order;
+  const others = orders.filter((order) => !promoted.includes(order)).map(postponed);
+  const isEarly = ({ stage }: StagedOrder): boolean => stage === 'first-writes';
+  return [
+    ...others.filter(isEarly),
+    ...promoted.map((order): StagedOrder => ({ ...order, stage: 'first-writes' })),
+    ...others.filter((order) => !isEarly(order)),
+  ];
+}
+
 /** Returns the points at which a job can overtake its request. */
 export const jobHoldsOf = (statements: readonly Statement[]): readonly HoldPoint[] =>
   interruptionsOf(statements.filter(({ isAfterReply }) => !isAfterReply));

@@ -170,6 +170,22 @@ describe('orders', () => {
     expect(results).toMatchObject({ gaps: [], pairs: [{ status: 'passed', orders: 1 }] });
   });
 
+  test.for([
+    [{ allowsTwoCopies: true, observation: () => ({ wasQueued: true }) }, [1, 2, 2], [1, 2, 2, 1, 1]],
+    [{ allowsTwoCopies: true }, [1, 1], [1, 1, 2, 2, 1]],
+    [{ observation: () => ({ wasQueued: true }) }, [1, 1], [1, 1, 1]],
+  ])('two copies come first only if one serves a request at a time: %#', async ([fields, firstStage, all]) => {
+    const transfer = post('/transfers', function* () {
+      yield* read('accounts');
+      yield* add('accounts', 1);
+      yield* add('fees', 1);
+    });
+    const copiesOf = async (options) =>
+      racesOf(await search({ requests: [transfer], ...fields }, options)).map(({ copies }) => copies);
+    expect(await copiesOf({ stagesMax: 1 })).toEqual(firstStage);
+    expect((await copiesOf()).slice(0, all.length)).toEqual(all);
+  });
+
   test('requests take turns only if they may share a connection', async () => {
     const locksteps = (results) => racesOf(results).map(({ script }) => script.holds[0].startsLockstep === true);
     expect(locksteps(await search(safe))).toEqual([false, false]);

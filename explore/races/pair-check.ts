@@ -14,7 +14,7 @@ import type { Findings, PairLabel } from './findings.ts';
 import { credentialsIn } from './issued-credentials.ts';
 import { causeOfJobFault, causeOfRepetition } from './jobs/repetition-cause.ts';
 import type { Turn } from './ordered-tasks.ts';
-import { commitsOf, postponedBehindLock, type Stage, type StagedOrder, stages } from './orders.ts';
+import { commitsOf, postponedBehindLock, type Stage, type StagedOrder, stages, withTwoCopiesFirst } from './orders.ts';
 import type { Pair } from './pairs.ts';
 import { plannedOrdersOf } from './planned-orders.ts';
 import { RaceCause } from './race-cause.ts';
@@ -216,6 +216,7 @@ export class PairCheck {
       if (stage === stages[0] && this.#hasMainFinding) return;
       if (isOver()) return;
       const isNeeded = this.#isNeeded(order);
+      const hadQueued = this.#comparison.hasQueued;
       const outcome = isNeeded ? await this.#comparison.attempt(order) : 'serial';
       this.#hasStoredHold ||= order.holds === this.earlier?.order.holds && outcome !== 'missed';
       if (typeof outcome === 'object') await this.#handle(outcome, turn);
@@ -226,6 +227,7 @@ export class PairCheck {
       orders.splice(orders.indexOf(order), 1);
       if (this.#comparison.lockedOutIn.has(order))
         for (const [index, each] of orders.entries()) orders[index] = postponedBehindLock(each, order);
+      if (this.#comparison.hasQueued && !hadQueued) orders.splice(0, orders.length, ...withTwoCopiesFirst(orders));
     }
   }
 

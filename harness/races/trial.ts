@@ -280,6 +280,8 @@ export interface Observation extends Outcome {
   readonly wasShutOut: boolean;
   /** Whether the second request has only read, and then waited in PostgreSQL for a lock of the held transaction. */
   readonly wasLockedOut?: boolean;
+  /** Whether the second request has sent no statement while the first was held, as in a server with one thread. */
+  readonly wasQueued?: boolean;
   /** The time from the start of the script until its last reply, and until the last work that it caused. */
   readonly repliedMs: number;
   readonly workedMs: number;

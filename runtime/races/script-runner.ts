@@ -96,6 +96,7 @@ export class ScriptRunner {
       hasOverlapped: participants.holdsReached > 0 && !this.#race.wasSerial,
       wasShutOut: this.#race.wasShutOut,
       wasLockedOut: this.#race.wasLockedOut,
+      wasQueued: this.#race.wasQueued,
       repliedMs,
       workedMs: Math.max(repliedMs, participants.workedMs - startMs),
       hasLateWork,

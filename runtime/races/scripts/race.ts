@@ -17,6 +17,7 @@ export class Race {
   /** See `Observation`. */
   wasShutOut = false;
   wasLockedOut = false;
+  wasQueued = false;
   readonly #participants: Participants;
   readonly #data: DataWatch;
   readonly #overlap: StatementOverlap;
@@ -45,7 +46,10 @@ export class Race {
     await (secondHold === undefined ? stopped : this.#participants.holdAt(second, secondHold, stopped));
     const secondWaits = !second.hasReplied && second.held === undefined;
     this.wasShutOut = first.held !== undefined && this.#mayShutOut(first.held.statement, second, sentBefore);
-    if (secondWaits && first.held !== undefined) this.wasLockedOut = await this.#locksOut(first.held, sentBefore);
+    if (secondWaits && first.held !== undefined) {
+      this.wasQueued = this.#isQueued(first.held.statement, sentBefore);
+      this.wasLockedOut = await this.#locksOut(first.held, sentBefore);
+    }
     const hasInterleaved = first.hasUsedData || secondWaits || (second.held !== undefined && second.hasUsedData);
     this.wasSerial = !hasInterleaved;
     if (firstHold?.isInside && first.held !== undefined && second.held !== undefined) {
@@ -68,6 +72,12 @@ export class Race {
     return !this.#participants.watch.statements
       .slice(sentBefore)
       .some((each) => each.protocol === protocol && this.#participants.isWork(each));
+  }
+
+  /** Whether the waiting request has sent nothing, although it needs no connection of the held one. */
+  #isQueued({ protocol }: Statement, sentBefore: number): boolean {
+    const since = this.#participants.watch.statements.slice(sentBefore);
+    return !descriptorOf(protocol)?.sharesConnections && !since.some((each) => this.#participants.isWork(each));
   }
 
   async #locksOut({ statement: held, gated }: SeenStatement, sentBefore: number): Promise<boolean> {
