@@ -27,6 +27,8 @@ test.each([
   ['rival', [201, 409], [1, 2], []],
   ['rival', [201, 400], [], []],
   ['rival', [201, undefined], [], []],
+  ['variant', [201, 201], [1, 2], []],
+  ['variant', [201, 404], [], []],
   ['moved', [201, 409], [1, 2], []],
   ['moved', [201, 404], [], []],
 ])('a %s case with %j keeps the steps %j', (derivation, statuses, kept, atLimit) => {

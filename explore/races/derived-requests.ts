@@ -56,6 +56,7 @@ function usefulOf(requests: Requests, gaps: Gaps): Requests {
       return canBePaired(first, second) ? requests : [first];
     case 'rival':
       return canBePaired(first, second) ? requests : [];
+    case 'variant':
     case 'moved':
       return canBePaired(first, second) && !misaddressedStatuses.includes(second!.reply.status!) ? requests : [];
   }

@@ -141,6 +141,46 @@ describe('rivals', () => {
   });
 });
 
+describe('two variants of a route', () => {
+  const edit = (id, fields) =>
+    sent(`PATCH /notes/${id}`, {
+      route: 'PATCH /notes/:id',
+      rows: { notes: [`${id} a`] },
+      sql: [find('notes', id), `UPDATE notes SET code = 'b' WHERE id = '${id}'`],
+      ...fields,
+    });
+  const bodiesOf = (...all) => listOf('body', chosenFrom(...all), 'variant');
+
+  test('are the first two different successes of a test', () => {
+    const ofBodies = (...bodies) => bodies.map((body) => edit(7, { body }));
+    expect(bodiesOf(...ofBodies('a', 'a', 'b', 'c'))).toEqual(['a + b']);
+    expect(bodiesOf(...ofBodies('a', 'a'))).toEqual([]);
+  });
+
+  test('come from two tests with the same statements, and use the same row', () => {
+    const chosen = chosenFrom(edit(7, { body: 'accept' }), edit(8, { body: 'accept' }), edit(9, { body: 'reject' }));
+    expect(listOf('body', chosen, 'variant')).toEqual(['accept + reject']);
+    expect(listOf('path', chosen, 'variant')).toEqual(['/notes/7 + /notes/7']);
+    expect(chosen.leftOut).toEqual({ 'PATCH /notes/:id': { requests: 2, variants: 0 } });
+  });
+
+  test('come from two tests with other statements, unless the requests are then equal', () => {
+    const withTag = (body) => edit(8, { body, sql: [find('notes', 8), remove('notes', 8), insert('tags')] });
+    expect(bodiesOf(edit(7, { body: 'a' }), withTag('b'))).toEqual(['a + b']);
+    expect(bodiesOf(edit(7, { body: 'a' }), withTag('a'))).toEqual([]);
+  });
+
+  test('are one request with two values that must be new', () => {
+    const sql = ["SELECT 1 FROM notes WHERE code = 'zebra'", insert('notes')];
+    expect(bodiesOf(sent('POST /a', { body: '["zebra"]', sql }))).toEqual(['["zebra"] + ["aebra"]']);
+  });
+
+  test('are not paired if they only insert', () => {
+    const ofTests = ['one', 'one', 'two'].map((name, index) => sent('POST /a', { test: name, body: `${index}` }));
+    expect(bodiesOf(...ofTests)).toEqual([]);
+  });
+});
+
 describe('a request of another test', () => {
   const deletion = (fields) =>
     sent('DELETE /notes/7', {
@@ -161,6 +201,22 @@ describe('a request of another test', () => {
     expect(pairsOf(deletion({ context: { user: 3 } }), comment({ context: { user: 6 } }))).toMatchObject([
       [{ body: '{"note_id":7,"stars":5}', context: { user: 4 } }, { path: '/notes/7' }],
     ]);
+  });
+
+  test.each(['A', 'Z'])('uses the row that the other deletes, whether the route %s gives the data or not', (route) => {
+    const ofTeam = (id) => `FROM seats WHERE team_id = '${id}'`;
+    const [[use, deleting]] = pairsOf(
+      sent('DELETE /teams/2', {
+        route,
+        rows: { teams: ['1 a', '2 b'] },
+        sql: [`DELETE ${ofTeam(2)}`, remove('teams', 2)],
+      }),
+      sent('POST /teams/1/seats', {
+        rows: { teams: ['1 a', '3 c'] },
+        sql: [find('teams', 1), insert('seats')],
+      }),
+    );
+    expect(use.path).toBe(`${deleting.path}/seats`);
   });
 
   test("takes the other's login if its own is signed", () => {

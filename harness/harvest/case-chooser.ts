@@ -2,7 +2,6 @@
 
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { type Candidate, hasSucceeded, haveSameSettings, type SuiteStatement } from './candidate.ts';
-import { findsRow, keysWith } from './copied-rows.ts';
 import { isOfSessions } from './deviation.ts';
 import { fixtureCasesOf } from './fixture-cases.ts';
 import {
@@ -15,8 +14,10 @@ import {
   type ReadingRequest,
 } from './harvest.ts';
 import { requestKeyOf } from './readdressing.ts';
+import { repetitionOf } from './repetitions.ts';
 import { type Login, rivalCasesOf } from './rival-cases.ts';
 import { type ReachedLimit, TestProgress } from './test-progress.ts';
+import { usesWhatItWrites, variantCasesOf } from './variant-cases.ts';
 
 const variantsOfRouteMax = 3;
 const limitsOfRouteMax = 2;
@@ -48,19 +49,15 @@ function likelihoodOf(
   return checkedValues.length > 0 ? 3 : 2;
 }
 
-/** A value that is the key of another row is a reference, and must stay. */
-function repetitionOf({ request, data, checkedValues }: Candidate): HarvestedCase {
-  const unique = checkedValues.filter((each) => !findsRow(each, data) && keysWith(each.value, data).length === 0);
-  // A segment of the path is more often the subject of the limit.
-  const uniqueValues = unique.map(({ value }) => value).filter((value) => !request.path.split(/[/?]/).includes(value));
-  return { data, requests: [request], derivation: 'repetition', uniqueValues };
-}
-
 export class CaseChooser {
   /** The best candidates of each route, each of another variant. */
   readonly #byRoute = new Map<string, readonly Candidate[]>();
   /** Two requests that one test has sent in a row, by their routes. */
   readonly #sequences = new Map<string, readonly [Candidate, Candidate]>();
+  /** Two different successes of each route in one test. */
+  readonly #variantsOfTest = new Map<string, readonly [Candidate, Candidate]>();
+  /** A success of each route that has no case, and another body than the best. */
+  readonly #alternatives = new Map<string, Candidate>();
   /** The limits of each route that took the most successes to reach. */
   readonly #limits = new Map<string, readonly ReachedLimit[]>();
   /** The number of each route's successes, and their variants. */
@@ -80,7 +77,7 @@ export class CaseChooser {
     const test = this.#testOf(processId, request);
     test.noteLogin(request, statements);
     const limit = test.limitShownBy(request, statements);
-    if (limit === undefined || this.#sizeBytes + limit.last.sizeBytes > harvestLimits.totalBytes / 2) return;
+    if (limit === undefined || !this.#hasRoomFor(limit.last)) return;
     const limits = [...(this.#limits.get(request.route) ?? []), limit];
     limits.sort((a, b) => b.successes - a.successes || byPromise(a.last, b.last));
     this.#limits.set(request.route, limits.slice(0, limitsOfRouteMax));
@@ -98,6 +95,8 @@ export class CaseChooser {
     this.#byRoute.set(route, best.filter((each, i) => i === 0 || hasSucceeded(each)).slice(0, variantsOfRouteMax));
     const test = this.#testOf(processId, candidate.request);
     if (test.latest !== undefined) this.#addSequence(test.latest, candidate);
+    this.#addVariantsOfTest(test.latestSuccessOf(route), candidate);
+    this.#chooseAlternative(route, [...known, candidate]);
     test.noteCandidate(candidate);
     this.#logins.set(candidate, test.logins);
     if (!hasSucceeded(candidate)) return;
@@ -140,6 +139,7 @@ export class CaseChooser {
         ...[...this.#sequences.values()].map(caseOf),
         ...this.#limitCases(kept),
         ...successes.flatMap((each) => rivalCasesOf(each, this.#logins.get(each)!)),
+        ...likelyFirst.flatMap((candidates) => this.#variantCases(candidates)),
         ...fixtureCasesOf(successes),
         // These come last, because they may exhaust a rate limit that the server keeps in memory.
         ...successes.map(repetitionOf),
@@ -170,6 +170,15 @@ export class CaseChooser {
     });
   }
 
+  #variantCases(candidates: readonly Candidate[]): readonly HarvestedCase[] {
+    const { route } = candidates[0]!.request;
+    return variantCasesOf({
+      kept: candidates.filter(hasSucceeded),
+      alternative: this.#alternatives.get(route),
+      ofOneTest: this.#variantsOfTest.get(route),
+    });
+  }
+
   #leftOut(): Record<string, LeftOut> {
     const byRoute = groupBy(this.#kept.filter(hasSucceeded), ({ request }) => request.route);
     const entries = [...this.#successes].map(([route, { count, variants }]): [string, LeftOut] => {
@@ -188,7 +197,35 @@ export class CaseChooser {
   }
 
   get #sizeBytes(): number {
-    return this.#kept.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    const held = new Set([this.#kept, ...this.#variantsOfTest.values(), ...this.#alternatives.values()].flat());
+    return [...held].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  }
+
+  /** Half of the size is reserved for the first cases of further routes. */
+  #hasRoomFor({ sizeBytes }: Candidate): boolean {
+    return this.#sizeBytes + sizeBytes <= harvestLimits.totalBytes / 2;
+  }
+
+  #addVariantsOfTest(first: Candidate | undefined, second: Candidate): void {
+    const { route } = second.request;
+    if (first === undefined || this.#variantsOfTest.has(route)) return;
+    const canBeRaced =
+      hasSucceeded(second) &&
+      usesWhatItWrites(first) &&
+      requestKeyOf(first.request) !== requestKeyOf(second.request) &&
+      haveSameSettings(first.request, second.request);
+    if (canBeRaced && this.#hasRoomFor(first)) this.#variantsOfTest.set(route, [first, second]);
+  }
+
+  /** @param recent The route's candidates before those that are not kept were dropped. */
+  #chooseAlternative(route: string, recent: readonly Candidate[]): void {
+    const kept = this.#byRoute.get(route)!;
+    const { body, test } = kept[0]!.request;
+    const fits = (each: Candidate): boolean =>
+      hasSucceeded(each) && !kept.includes(each) && each.request.body !== body && each.request.test !== test;
+    const [best] = [this.#alternatives.get(route) ?? [], recent].flat().filter(fits).sort(byPromise);
+    this.#alternatives.delete(route);
+    if (best !== undefined && usesWhatItWrites(best) && this.#hasRoomFor(best)) this.#alternatives.set(route, best);
   }
 
   #addSequence(first: Candidate, second: Candidate): void {
@@ -200,6 +237,6 @@ export class CaseChooser {
       one.writes.some((table) => other.writes.includes(table)) &&
       haveSameSettings(one, other);
     if (!canBeRaced || this.#sequences.has(key) || this.#sequences.size === sequencesMax) return;
-    if (this.#sizeBytes + first.sizeBytes <= harvestLimits.totalBytes / 2) this.#sequences.set(key, [first, second]);
+    if (this.#hasRoomFor(first)) this.#sequences.set(key, [first, second]);
   }
 }

@@ -6,7 +6,7 @@ import type { Candidate } from './candidate.ts';
 import { counterpartOf, findsRow, isSamePlace, isSameValue, rowCountOf } from './copied-rows.ts';
 import { isOfSessions } from './deviation.ts';
 import type { HarvestedCase, HarvestedRequest } from './harvest.ts';
-import { logInAlike, loginKeyOf, withLoginOf, withLoginValues, withRows } from './readdressing.ts';
+import { logInAlike, loginKeyOf, rowsNamedBy, withLoginOf, withLoginValues, withRows } from './readdressing.ts';
 
 /** Beyond `unrestricted` pairs, a route gets only `ofRoute`. A replay has few routes, so it keeps the pair of its finding. */
 const pairsMax = { unrestricted: 20, ofRoute: 4, total: 200 };
@@ -50,6 +50,13 @@ function distanceOf({ host, guest }: Move): number {
   return differing.some(([, other]) => other === 0) ? Number.POSITIVE_INFINITY : differing.length;
 }
 
+/** Returns the host's rows in the tables from which one request deletes, and which the other does not change. They race only on the same row. */
+function contestedRowsOf({ host, guest }: Move): readonly Lookup[] {
+  const deletesAlone = (one: Profile, other: Profile, table: string): boolean =>
+    one.deletes.includes(table) && !other.changed.includes(table);
+  return rowsNamedBy(host).filter(({ table }) => deletesAlone(host, guest, table) || deletesAlone(guest, host, table));
+}
+
 /** Returns the guest's request as its test would have sent it with the host's data and settings. */
 function moved({ host, guest }: Move): HarvestedRequest {
   const replacementOf = (lookup: Lookup): string | undefined => {
@@ -64,7 +71,13 @@ function moved({ host, guest }: Move): HarvestedRequest {
   const { settings } = host.request.context;
   const { settings: _, ...forced } = guest.request.context;
   const context = { ...forced, ...(settings !== undefined && { settings }) };
-  const request = { ...withRows(guest, replacementOf), context };
+  const contested = contestedRowsOf({ host, guest });
+  const ofField = (_: Lookup, meanings: readonly Lookup[]): string | undefined => {
+    const rows = meanings.filter((each) => findsRow(each, guest.data));
+    const shared = contested.find((each) => rows.some((row) => isSamePlace(each, row)));
+    return shared?.value ?? (rows[0] && replacementOf(rows[0]));
+  };
+  const request = { ...withRows(guest, ofField), context };
   const replaced = guest.conditions
     .map((lookup) => [lookup.value, replacementOf(lookup) ?? lookup.value] as const)
     .filter(([own, other]) => !isSameValue(own, other));
@@ -87,19 +100,31 @@ function caseOf(move: Move): HarvestedCase {
 }
 
 const areOfOtherTests = ({ request: one }: Candidate, { request: other }: Candidate): boolean =>
-  one.route !== other.route && (one.test !== other.test || one.test === '');
+  one.test !== other.test || one.test === '';
+
+interface RatedMove extends Move {
+  readonly conflict: number;
+  readonly distance: number;
+}
+
+const movesTo = (host: Profile, guests: readonly Profile[]): readonly RatedMove[] =>
+  guests
+    .filter((guest) => areOfOtherTests(host, guest) && conflictOf({ host, guest }) > 0)
+    .map((guest) => ({ host, guest, conflict: conflictOf({ host, guest }), distance: distanceOf({ host, guest }) }))
+    .filter(({ distance }) => Number.isFinite(distance));
+
+const byPromise = (a: RatedMove, b: RatedMove): number =>
+  b.conflict - a.conflict || a.distance - b.distance || a.guest.ambiguity - b.guest.ambiguity;
+
+/** Returns a case with the host's data for each guest that conflicts with it, with the most promising first. */
+export const movedCasesOf = (host: Candidate, guests: readonly Candidate[]): readonly HarvestedCase[] =>
+  movesTo(profileOf(host), guests.map(profileOf)).toSorted(byPromise).map(caseOf);
 
 /** Returns at most one case for two routes that conflict. The time is quadratic in the number of candidates. */
 export function fixtureCasesOf(candidates: readonly Candidate[]): readonly HarvestedCase[] {
   const profiles = candidates.map(profileOf);
-  const moves = profiles
-    .flatMap((host) =>
-      profiles
-        .filter((guest) => areOfOtherTests(host, guest) && conflictOf({ host, guest }) > 0)
-        .map((guest) => ({ host, guest, conflict: conflictOf({ host, guest }), distance: distanceOf({ host, guest }) }))
-        .filter(({ distance }) => Number.isFinite(distance)),
-    )
-    .sort((a, b) => b.conflict - a.conflict || a.distance - b.distance || a.guest.ambiguity - b.guest.ambiguity);
+  const ofOtherRoutes = ({ request: { route } }: Profile) => profiles.filter(({ request }) => request.route !== route);
+  const moves = profiles.flatMap((host) => movesTo(host, ofOtherRoutes(host))).sort(byPromise);
   const cases = new Map<string, HarvestedCase>();
   const pairCounts = new Map<string, number>();
   for (const move of moves) {

@@ -59,10 +59,11 @@ export interface ReadingRequest {
  *
  * - `limit`: the last success of a route in a test, and the refusal that followed.
  * - `rival`: a request, and the same route as another user or for another row.
+ * - `variant`: two requests of one route that differ in their bodies or rows.
  * - `moved`: requests of two tests, with the data of one.
  * - `repetition`: one request, which is sent until it is refused.
  */
-export type Derivation = 'limit' | 'rival' | 'moved' | 'repetition';
+export type Derivation = 'limit' | 'rival' | 'variant' | 'moved' | 'repetition';
 
 /** Requests that are sent in order, after the databases have got the data. */
 export interface HarvestedCase<Data = DataCopy> {

@@ -7,7 +7,7 @@ import { type Field, withFields } from '../races/fields.ts';
 import { identifiesUser } from '../races/http-messages.ts';
 import type { Lookup } from '../races/lookups.ts';
 import type { Candidate } from './candidate.ts';
-import { isSameValue, keysWith } from './copied-rows.ts';
+import { findsRow, isSameValue, keysWith } from './copied-rows.ts';
 import type { HarvestedRequest, RequestContext } from './harvest.ts';
 
 /** A shorter value may equal a key by chance. */
@@ -22,27 +22,38 @@ function resembles({ name, owner = '' }: Field, { table, column }: Lookup): bool
   return stem !== '' && `${table} ${column}`.toLowerCase().includes(stem);
 }
 
-/** Small ids occur in many tables. A foreign key that is only inserted is in no condition. */
-function lookupOf(field: Field, { conditions, data }: Candidate): Lookup | undefined {
+/**
+ * Returns the rows that a field may name, with the likeliest first. Small ids occur in many tables. A foreign key that is only
+ * inserted is in no condition.
+ */
+function meaningsOf(field: Field, { conditions, data }: Candidate): readonly Lookup[] {
   const searched = conditions.filter(({ value }) => isSameValue(value, field.value));
   const all = [...searched, ...keysWith(field.value, data)];
-  return all.find((each) => resembles(field, each)) ?? (field.value.length < distinctLengthMin ? searched : all)[0];
+  const resembling = all.filter((each) => resembles(field, each));
+  return resembling.length > 0 ? resembling : (field.value.length < distinctLengthMin ? searched : all).slice(0, 1);
 }
 
-/** Replaces the fields of the path and the body that name rows. */
+/** Replaces the fields of the path and the body that name rows. `replacementOf` gets the meanings of one field. */
 export function withRows(
   candidate: Candidate,
-  replacementOf: (lookup: Lookup) => string | undefined,
+  replacementOf: (likeliest: Lookup, all: readonly Lookup[]) => string | undefined,
 ): HarvestedRequest {
   const { request } = candidate;
   const headers = request.headers.filter(([name]) => name.toLowerCase() === 'content-type');
   let count = 0;
   const { path, body } = withFields({ ...request, headers, role: '', port: 0 }, (field) => {
-    const lookup = ++count > fieldsMax ? undefined : lookupOf(field, candidate);
-    const replacement = lookup && replacementOf(lookup);
+    const meanings = ++count > fieldsMax ? [] : meaningsOf(field, candidate);
+    const replacement = meanings[0] && replacementOf(meanings[0], meanings);
     return replacement === field.value ? undefined : replacement;
   });
   return { ...request, path, body };
+}
+
+/** Returns the existing rows that the path and the body may name. */
+export function rowsNamedBy(candidate: Candidate): readonly Lookup[] {
+  const rows: Lookup[] = [];
+  withRows(candidate, (_, all) => void rows.push(...all));
+  return rows.filter((row) => findsRow(row, candidate.data));
 }
 
 type Replacer = (value: string) => string | undefined;

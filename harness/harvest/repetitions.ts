@@ -4,10 +4,20 @@ import type { Change, Json } from '../../checkers/serial/outcome.ts';
 import { overlaps, resourcesOf } from '../races/access.ts';
 import { withFields } from '../races/fields.ts';
 import type { RecordedRequest } from '../races/trial.ts';
+import type { Candidate } from './candidate.ts';
+import { findsRow, keysWith } from './copied-rows.ts';
 import { isOfSessions } from './deviation.ts';
 import { type HarvestedCase, type HarvestedRequest, harvestLimits } from './harvest.ts';
 
 const alphabets = ['abcdefghijklmnopqrstuvwxyz', 'ABCDEFGHIJKLMNOPQRSTUVWXYZ'];
+
+/** A value that is the key of another row is a reference, and must stay. */
+export function repetitionOf({ request, data, checkedValues }: Candidate): HarvestedCase {
+  const unique = checkedValues.filter((each) => !findsRow(each, data) && keysWith(each.value, data).length === 0);
+  // A segment of the path is more often the subject of the limit.
+  const uniqueValues = unique.map(({ value }) => value).filter((value) => !request.path.split(/[/?]/).includes(value));
+  return { data, requests: [request], derivation: 'repetition', uniqueValues };
+}
 
 /** Keeps the value's format, by changing only its first number of two digits, or otherwise its first letter or digit. */
 function varied(value: string, step: number): string {

@@ -48,6 +48,11 @@ export class TestProgress {
     if (this.#streaks.size > routesMax) this.#streaks.delete([...this.#streaks.keys()][0]!);
   }
 
+  /** Returns undefined if the route has been refused at a limit since. */
+  latestSuccessOf(route: string): Candidate | undefined {
+    return this.#streaks.get(route)?.last;
+  }
+
   noteLogin(request: HarvestedRequest, statements: readonly SuiteStatement[]): void {
     if (request.status === 401 || this.logins.length === loginsMax || loginValuesOf(request).length === 0) return;
     const key = loginKeyOf(request);

@@ -99,7 +99,7 @@ export const gapKinds = {
     remedy: 'Add a test that sends them directly after each other.',
   },
   'variants-left-out': {
-    reason: 'the suite has further successful requests of these routes, which were not raced',
+    reason: 'the suite has further successful requests of these routes, which were not sent twice',
     remedy: 'To race one, give --harvest a command for only its test.',
   },
   'limit-not-reached': {

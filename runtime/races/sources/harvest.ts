@@ -98,7 +98,10 @@ async function sendCase(setting: CaseSetting): Promise<readonly RecordedRequest[
   return kept;
 }
 
-/** A derived case is recorded only if its requests have replayed with the data of their own tests. */
+/**
+ * A derived case is recorded only if its requests have replayed with the data of their own tests. A variant may have no case of its
+ * own, so any request of its route counts.
+ */
 function isWorthRecording(
   { requests, derivation }: HarvestedCase<string>,
   replayed: readonly RecordedRequest[],
@@ -108,7 +111,7 @@ function isWorthRecording(
     replayed.some(
       (each) =>
         each.origin?.route === route &&
-        each.origin.test === test &&
+        (each.origin.test === test || derivation === 'variant') &&
         (derivation !== 'repetition' || mayApproachLimit(each)),
     ),
   );
