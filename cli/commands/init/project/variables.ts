@@ -3,6 +3,7 @@
 import type { Declarations } from './declarations.ts';
 import { capturesOf, type ProjectFiles } from './files.ts';
 import type { Language } from './language.ts';
+import { settingsFieldsIn } from './pydantic-settings.ts';
 import { anyScheme } from './sql-servers.ts';
 
 /** Example values by name. A value is empty if there is no example. */
@@ -68,13 +69,6 @@ function namesIn(path: string, source: string): readonly string[] {
     ...capturesOf(source, mixedCaseRead),
     ...(path.endsWith('.py') ? settingsFieldsIn(source) : []),
   ];
-}
-
-/** Pydantic reads each field of a settings class from a variable. */
-function settingsFieldsIn(source: string): readonly string[] {
-  if (!/^class \w+\([^)]*Settings[,)]/m.test(source)) return [];
-  const prefix = /env_prefix *= *['"](\w+)/.exec(source)?.[1] ?? '';
-  return capturesOf(source, /^ {4}(\w+): \w/gm).map((field) => `${prefix}${field}`.toUpperCase());
 }
 
 /** A Compose file is not an example, so its credentials may be real. Its absolute paths exist only in the image. */
