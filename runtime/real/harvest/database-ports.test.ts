@@ -7,3 +7,8 @@ test("a database's further ports come from its URLs, its variable, and mappings 
   expect(portsNamedIn(settings, 'postgres')).toEqual([6543, 5432, 5544, 5433]);
   expect(portsNamedIn(settings, 'redis')).toEqual([6380]);
 });
+
+test('a mapping may take its port from a variable', () => {
+  const mapping = (name) => `ports: ["\${${name}}:5432"]`;
+  expect(portsNamedIn(`SHOP__PORT=5455\n${mapping('SHOP__PORT')} ${mapping('UNSET')}`, 'postgres')).toEqual([5455]);
+});

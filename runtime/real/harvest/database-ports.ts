@@ -20,6 +20,12 @@ export function settingsOf(command: string, variables: Variables): string {
   ].join('\n');
 }
 
+/** Resolves a Compose file's `${NAME}` with the last number that the settings assign to it. */
+function withNumbers(settings: string): string {
+  const numbers = new Map([...settings.matchAll(/\b(\w+)=['"]?(\d+)\b/g)].map(([, name, value]) => [name, value]));
+  return settings.replace(/\$\{(\w+)\}/g, (reference, name) => numbers.get(name) ?? reference);
+}
+
 /** Returns the ports in the database's URLs, in its clients' variable, and in mappings such as `5433:5432`. */
 export function portsNamedIn(settings: string, protocol: DatabaseProtocol): readonly number[] {
   const { schemes, port } = descriptorOf(protocol)!;
@@ -28,6 +34,7 @@ export function portsNamedIn(settings: string, protocol: DatabaseProtocol): read
     String.raw`${logins[protocol].portVariable}=['"]?(\d+)`,
     String.raw`(?<![\w.])(\d+)\}?:${port}\b`,
   ];
-  const ports = patterns.flatMap((each) => [...settings.matchAll(new RegExp(each, 'g'))].map(([, at]) => Number(at)));
+  const resolved = withNumbers(settings);
+  const ports = patterns.flatMap((each) => [...resolved.matchAll(new RegExp(each, 'g'))].map(([, at]) => Number(at)));
   return [...new Set(ports)].filter((each) => each > 0 && each < 2 ** 16);
 }
