@@ -66,6 +66,7 @@ def _context_of(request):
     return {
         "settings": protocol.portable_settings(values, SERVER_SETTINGS),
         "variables": _forced_variables_of(request),
+        "omitsHost": "HTTP_HOST" not in request.META,
         "skipsCsrf": bool(getattr(request, "_dont_enforce_csrf_checks", False)),
         "user": _reference_to(getattr(request, "_force_auth_user", None)),
         "token": _reference_to(getattr(request, "_force_auth_token", None)),
@@ -123,6 +124,12 @@ def _lazy_instance(reference):
     return SimpleLazyObject(lambda: apps.get_model(label)._default_manager.get(pk=key))
 
 
+def _remove_host_header(request):
+    """HTTP requires the header, but Django's test client omits it, and an application may act on that. `get_host` stays the same."""
+    request.META["SERVER_NAME"] = request.META.pop("HTTP_HOST", "testserver")
+    request.META["SERVER_PORT"] = "443" if request.is_secure() else "80"
+
+
 def replay(module):
     overridden = Settings()
 
@@ -132,6 +139,8 @@ def replay(module):
             return
         overridden.apply(context["settings"], handler, hasattr(request, "scope"))
         request.META.update(context["variables"])
+        if context.get("omitsHost"):
+            _remove_host_header(request)
         request._dont_enforce_csrf_checks = context["skipsCsrf"]
         for name in ("user", "token"):
             if context[name]:
