@@ -85,7 +85,7 @@ export function replayPlanOf(
   if (adjustments.idleRoles?.includes(role)) return idlePlan;
   const { cases, variables, server } = readHarvest(folder);
   const environment = environmentOf(plan, variables, adjustments, defaultEnvironment);
-  const hasGuards = cases.some(({ requests }) => requests.some(({ context }) => context.guards !== undefined));
+  const usesNest = cases.some(({ requests }) => requests.some(({ context }) => context.nest ?? context.guards));
   // The simulator of Node.js loads modules only from the real disk.
   const nestOption = `--require ${JSON.stringify(join(sourceFolder(), 'nest.cjs'))}`;
   const sqlUrl = Object.values(urls).find((url) => isSqlProtocol(protocolOfUrl(url)));
@@ -98,7 +98,7 @@ export function replayPlanOf(
     {
       FTEST_HARVEST_CONTEXTS: `${folderOnNodes}/contexts`,
       ...(adjustments.replacesSqlite && sqlUrl !== undefined && { FTEST_HARVEST_DATABASE: sqlUrl }),
-      ...(hasGuards && { NODE_OPTIONS: joined(' ', environment.NODE_OPTIONS, nestOption) }),
+      ...(usesNest && { NODE_OPTIONS: joined(' ', environment.NODE_OPTIONS, nestOption) }),
     },
     getOrInsert(filesByHarvest, folder, () => filesOf(folder)),
   );

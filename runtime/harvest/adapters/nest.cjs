@@ -6,6 +6,7 @@ const { readFileSync } = require('node:fs');
 const { createRequire } = require('node:module');
 const { resolve } = require('node:path');
 const { isDate } = require('node:util').types;
+const { addPrefixes } = require('./nest-prefix.cjs');
 
 const valueLengthMax = 2 ** 16;
 
@@ -35,6 +36,11 @@ const requestIn = (args, type) => (type === 'graphql' ? args[2]?.req : args[0]);
 
 /** The context of each raw request. */
 const contexts = new WeakMap();
+
+let hasTestingModule = false;
+
+/** The field `nest` makes ftest load this file in the server. */
+const contextOf = (request) => (hasTestingModule ? { nest: true, ...contexts.get(request) } : undefined);
 
 function followGuard(guard, name) {
   // A proxy keeps the methods of a mock function.
@@ -87,6 +93,7 @@ function record(testing) {
   const { compile } = prototype;
   prototype.compile = async function (...args) {
     const compiled = await compile.apply(this, args);
+    hasTestingModule = true;
     followOverrides(this);
     return compiled;
   };
@@ -156,6 +163,10 @@ function projectModule(id) {
 if (process.env.FTEST_HARVEST_CONTEXTS) {
   const consumer = projectModule('@nestjs/core/guards/guards-consumer.js');
   if (consumer !== undefined) replay(consumer);
+  const routing = ['common', 'core/nest-application.js', 'core/router/route-path-factory.js'].map((id) =>
+    projectModule(`@nestjs/${id}`),
+  );
+  if (routing.every(Boolean)) addPrefixes(Object.assign({}, ...routing));
 }
 
-module.exports = { contexts, projectModule, record };
+module.exports = { contextOf, projectModule, record };

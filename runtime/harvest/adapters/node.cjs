@@ -181,7 +181,7 @@ function record(request, response, describe) {
       status: response.statusCode,
       route,
       body: body.toString('base64'),
-      context: nest.contexts.get(request),
+      context: nest.contextOf(request),
       sqlite: sqlite.end(id),
     });
   };

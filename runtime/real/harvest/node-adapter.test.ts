@@ -99,7 +99,7 @@ Module({ controllers: [Orders] })(Shop);
 const clientOf = async (app) => ${required('supertest')}((await app.init()).getHttpServer());`;
 
 test.skipIf(!runners)(
-  "records Jest's variables and an overridden guard of NestJS, and restores that guard",
+  "records Jest's variables and an overridden guard of NestJS, and restores that guard behind the server's prefix",
   async () => {
     const cwd = folderWith({
       'package.json': '{ "jest": { "transform": {}, "testTimeout": 100000 } }',
@@ -112,9 +112,13 @@ test.skipIf(!runners)(
         await (await clientOf(shop.createNestApplication())).post('/').expect(201);
       });`,
       'server.js': `${nestApplication}
-      require('@nestjs/core').NestFactory.create(Shop, { logger: false }).then(clientOf).then(async (client) => {
+      require('@nestjs/core').NestFactory.create(Shop, { logger: false }).then((app) => {
+        app.setGlobalPrefix('api');
+        app.enableVersioning({ type: require('@nestjs/common').VersioningType.URI, defaultVersion: '2' });
+        return clientOf(app);
+      }).then(async (client) => {
         const send = (path) => client.post(path).set('X-Ftest-Context', 'a');
-        const refused = [await send('/?status=409'), await send('/?usedToken=1'), await client.post('/')];
+        const refused = [await send('/?status=409'), await send('/?usedToken=1'), await client.post('/api/v2'), await send('/other')];
         console.log([(await send('/')).text, ...refused.map(({ status }) => status)].join());
       });`,
     });
@@ -123,9 +127,9 @@ test.skipIf(!runners)(
     const run = (args, env) => execa(process.execPath, args, { cwd, env, extendEnv: false });
     await run([...jest, '--runInBand'], { PATH: process.env.PATH, ...recordingVariables(adapters, logs, {}) });
     const [{ values }, , { context }] = [...new AdapterLogs(logs).read()].map(([, event]) => event);
-    expect(values.SHOP).toBe('open');
+    expect([values.SHOP, context.nest]).toEqual(['open', true]);
     const env = { FTEST_HARVEST_CONTEXTS: folderWith({ a: JSON.stringify(context) }) };
-    expect((await run(['--require', `${adapters}/nest.cjs`, 'server.js'], env)).stdout).toBe('ann1970,409,401,401');
+    expect((await run(['--require', `${adapters}/nest.cjs`, 'server.js'], env)).stdout).toBe('ann1970,409,401,401,404');
   },
 );
 
