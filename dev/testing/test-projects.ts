@@ -24,7 +24,7 @@ const projects = {
     'engine/suite/explore-suite.test.ts',
     'engine/simulator/{move-to-supervisor,yield-points}.test.ts',
     'examples/{go-in-simulator,native-programs,raft-store,ten-bugs}.test.ts',
-    'runtime/harvest/copies/sqlite.test.ts',
+    'runtime/harvest/copies/{mysql,sqlite}.test.ts',
     'runtime/races/data/{contract,mysql-candidates}.test.ts',
     'runtime/sim/hosting/{servers/one-disk,servers/start-lines,stand-ins/stand-ins}.test.ts',
     'runtime/sim/linux/{call-sequences,checkpoint/checkpoint,hardware-random,places/places,probe-coverage,runtime-defaults}.test.ts',

@@ -108,10 +108,30 @@ async function continueIds(query: TextQuery, lastIds: DatabaseCopy['sequences'])
   }
 }
 
+/**
+ * Returns the tables into which a copy is loaded. An application may create its own database, and select it with USE. If the
+ * target's database has none of the copy's tables, this selects the only other one that has all.
+ */
+async function targetTablesFor({ tables }: DatabaseCopy, query: TextQuery): ReturnType<typeof tablesOf> {
+  const ofTarget = await tablesOf(query);
+  const names = tables.map(({ name }) => name).filter((name) => !isKeptByServer(name));
+  if (names.length === 0 || names.some((name) => ofTarget.has(name))) return ofTarget;
+  const lines = await query(`SELECT CONCAT_WS(',', HEX(table_schema), HEX(table_name)) FROM information_schema.tables
+    WHERE table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')`);
+  const byDatabase = groupBy(
+    lines.map((line) => line.split(',').map(textOfHex)),
+    ([database]) => database!,
+  );
+  const fitting = [...byDatabase].filter(([, all]) => names.every((name) => all.some(([, table]) => table === name)));
+  if (fitting.length !== 1) return ofTarget;
+  await query(`USE ${quotedName(fitting[0]![0])}`);
+  return tablesOf(query);
+}
+
 /** MySQL cannot turn triggers off. Their tables come first, so that the rows that they add elsewhere are replaced. */
 async function load(client: MysqlClient, copy: DatabaseCopy): Promise<void> {
   const query = queryOn(client);
-  const targets = await tablesOf(query);
+  const targets = await targetTablesFor(copy, query);
   const schema = [...targets].map(([name, all]) => ({
     name,
     columns: all.map((each) => each.name),
