@@ -3,7 +3,13 @@
 import type { Harvest } from '../../harness/harvest/harvest.ts';
 import { displayList, displayText } from '../../history/display.ts';
 
-export function harvestNoticesOf({ cases, variables, usesSqlite, server }: Harvest<unknown>): readonly string[] {
+export function harvestNoticesOf({
+  cases,
+  variables,
+  usesSqlite,
+  isSqliteOfPython,
+  server,
+}: Harvest<unknown>): readonly string[] {
   const { taken, overruled, withheld } = variables;
   const restored = cases
     .flatMap(({ requests }) => requests)
@@ -25,6 +31,9 @@ export function harvestNoticesOf({ cases, variables, usesSqlite, server }: Harve
       ? ["the target's schema or migration has failed, so the server gets the suite's tables"]
       : []),
     ...(usesSqlite ? ["the suite uses SQLite, so ftest converts its rows for the target's database"] : []),
+    ...(usesSqlite && !isSqliteOfPython
+      ? ["the target's variables must make the server use that database; races cannot test a server on SQLite"]
+      : []),
     ...lists.flatMap(([text, names]) =>
       names.length === 0 ? [] : displayText(`${text}: ${displayList([...new Set(names)])}`),
     ),

@@ -82,14 +82,17 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     ]);
   });
 
-  test('runs a case at the time of its test if its token would have expired', async () => {
+  test('runs a case at the time of its test if its token would have expired, or if the test has moved its clock', async () => {
     const program = fixture('node/expiring.mjs');
     const { counts, findings, pairs } = await search(targetOf(['node', program, 'serve']), `node ${program}`, {
       stages: 1,
       workers: 1,
     });
-    expect(counts).toMatchObject({ routesHarvested: 2, routesReplayed: 2 });
-    expect(findings).toMatchObject([{ requests: ['POST /add', 'POST /add'], places: ['counters.total'] }]);
+    expect(counts).toMatchObject({ routesHarvested: 3, routesReplayed: 3 });
+    expect(findings.map(({ requests }) => requests).sort()).toEqual([
+      ['POST /add', 'POST /add'],
+      ['POST /sale', 'POST /sale'],
+    ]);
     expect(pairs).toContainEqual(
       expect.objectContaining({ requests: ['POST /stamp', 'POST /stamp'], status: 'passed' }),
     );

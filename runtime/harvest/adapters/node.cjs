@@ -169,7 +169,7 @@ function record(request, response, describe) {
     [values].flat().map((each) => [name, String(each)]),
   );
   write({ event: 'begin', id, test: testName(), method, path: originalUrl, headers: pairs, timeMs: testTimeMs() });
-  sqlite.begin(id);
+  sqlite.begin(id, testName());
   let hasEnded = false;
   const finish = () => {
     if (hasEnded) return;

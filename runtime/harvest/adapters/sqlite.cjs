@@ -4,11 +4,21 @@
 /** The first two are the limits of a case. */
 const limits = { rowsOfTable: 20_000, copyLength: 8 * 2 ** 20, statements: 1000, statementLength: 2 ** 14 };
 
+/** A request that an earlier test has left open for this long no longer overlaps later ones. */
+const abandonedAfterMs = 10_000;
+
+/** Fake timers do not move this clock. */
+const { uptime } = process;
+
+/** The text of `exec` may have several statements. */
 const mayWrite = (sql) =>
-  /^(?:\s|--[^\n]*\n|\/\*(?:(?!\*\/).)*\*\/)*(?:INSERT|UPDATE|DELETE|REPLACE|WITH)\b/is.test(sql);
+  /(?:^|;)(?:\s|--[^\n]*\n|\/\*(?:(?!\*\/).)*\*\/)*(?:INSERT|UPDATE|DELETE|REPLACE|WITH)\b/is.test(sql);
 
 /** For each request in progress, its use of each SQLite database. */
 const usesByRequest = new Map();
+
+/** For each request in progress, its test and the time of its start. */
+const startsByRequest = new Map();
 
 const quotedName = (name) => `"${name.replaceAll('"', '""')}"`;
 const quotedText = (text) => `'${text.replaceAll("'", "''")}'`;
@@ -92,27 +102,41 @@ function note(database, sql, args) {
 /** Connections to one file share their database, but each connection to memory has its own. */
 const identityOf = (connection, file) => (file && file !== ':memory:' ? file : connection);
 
-function followBetterSqlite({ prototype }) {
-  const { all } = prototype;
-  const copy = (connection) => {
+function followBetterSqlite(Statement, Database) {
+  const { all } = Statement.prototype;
+  const { prepare, exec } = Database.prototype;
+  /** A statement knows only the JavaScript object of its native connection. */
+  const connections = new WeakMap();
+  const copy = (prepareQuery) => {
     const steps = copySteps();
     let step = steps.next();
-    while (!step.done) step = steps.next(all.call(connection.prepare(step.value)));
+    while (!step.done) step = steps.next(all.call(prepareQuery(step.value)));
     return step.value;
   };
+  const beforeStatement = (connection, sql, args, prepareQuery) => {
+    try {
+      const use = usesByRequest.size > 0 && note(identityOf(connection, connection.name), sql, args);
+      if (use) use.data = copy(prepareQuery);
+    } catch {
+      // The data stays unreadable, and the statement must still run.
+    }
+  };
   for (const method of ['run', 'get', 'all', 'iterate']) {
-    const original = prototype[method];
-    prototype[method] = function (...args) {
+    const original = Statement.prototype[method];
+    Statement.prototype[method] = function (...args) {
       const { database, source } = this;
-      try {
-        const use = usesByRequest.size > 0 && note(identityOf(database, database.name), source, args);
-        if (use) use.data = copy(database);
-      } catch {
-        // The data stays unreadable, and the statement must still run.
-      }
+      beforeStatement(connections.get(database) ?? database, source, args, (query) => database.prepare(query));
       return original.apply(this, args);
     };
   }
+  Database.prototype.prepare = function (sql, owner, ...flags) {
+    connections.set(owner, this);
+    return prepare.call(this, sql, owner, ...flags);
+  };
+  Database.prototype.exec = function (sql) {
+    beforeStatement(this, sql, [], (query) => prepare.call(this, query, {}, false, false));
+    return exec.call(this, sql);
+  };
 }
 
 /** The calls that wait for the copy of a connection of sqlite3. */
@@ -176,14 +200,21 @@ function followNodeSqlite({ prototype }) {
 /** Takes the exports of a native addon. A release whose classes cannot be patched is left alone. */
 exports.follow = ({ Database, Statement }) => {
   const canPatch = (owner, method) => Object.getOwnPropertyDescriptor(owner?.prototype ?? {}, method)?.configurable;
-  if (canPatch(Statement, 'iterate')) followBetterSqlite(Statement);
+  if (canPatch(Statement, 'iterate')) followBetterSqlite(Statement, Database);
   else if (canPatch(Database, 'serialize')) followNodeSqlite(Database);
 };
 
-exports.begin = (id) => usesByRequest.set(id, new Map());
-
 exports.end = (id) => {
-  const uses = [...usesByRequest.get(id).values()];
+  const uses = [...(usesByRequest.get(id)?.values() ?? [])];
   usesByRequest.delete(id);
+  startsByRequest.delete(id);
   return uses;
+};
+
+exports.begin = (id, test) => {
+  const startMs = 1000 * uptime();
+  for (const [otherId, other] of startsByRequest)
+    if (other.test !== test && startMs - other.startMs > abandonedAfterMs) exports.end(otherId);
+  usesByRequest.set(id, new Map());
+  startsByRequest.set(id, { test, startMs });
 };

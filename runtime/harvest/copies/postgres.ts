@@ -72,11 +72,13 @@ function insertionOf({ name, columns, rows }: TableCopy, target: Table, client: 
 
 /**
  * Waits up to half a second for a pause in the application's statements. A background job may crash if its rows vanish midway.
- * A pause must be longer than the 30 ms for which the simulated network may delay a packet.
+ * A pause must be longer than the 30 ms for which the simulated network may delay a packet. After a step of the clock,
+ * old statements may lie in the future.
  */
 const awaitPause = `DO $$ BEGIN FOR attempt IN 1..50 LOOP
   EXIT WHEN NOT EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend'
-    AND strpos(query, '${ownStatementTag}') = 0 AND (state = 'active' OR state_change > clock_timestamp() - interval '40 ms'));
+    AND strpos(query, '${ownStatementTag}') = 0
+    AND (state = 'active' OR clock_timestamp() - state_change BETWEEN '0' AND interval '40 ms'));
   PERFORM pg_sleep(0.01), pg_stat_clear_snapshot();
 END LOOP; END $$`;
 

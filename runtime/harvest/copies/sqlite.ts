@@ -70,8 +70,8 @@ function instantOf(value: string): { readonly wholeMs: number; readonly fraction
   return Number.isNaN(wholeMs) ? undefined : { wholeMs, fraction };
 }
 
-/** A smaller Unix time is in seconds. In milliseconds it would precede 1974. */
-const unixMsMin = 1e11;
+/** A smaller Unix time is in seconds. In milliseconds it would lie within four months of the epoch. */
+const unixMsMin = 1e10;
 
 /** Knex stores a time as milliseconds since the epoch, and Drizzle as seconds. */
 function withoutUnixTime(value: string): string {
@@ -79,7 +79,10 @@ function withoutUnixTime(value: string): string {
   return new Date(Number(value) * (Math.abs(Number(value)) < unixMsMin ? 1000 : 1)).toISOString();
 }
 
-const dateOf = (value: string): string => withoutUnixTime(value).replace(/T.*/, '');
+/** Both servers parse a date without hyphens. */
+const isCompactDate = (value: string): boolean => /^\d{4}(?:0[1-9]|1[0-2])(?:0[1-9]|[12]\d|3[01])$/.test(value);
+
+const dateOf = (value: string): string => (isCompactDate(value) ? value : withoutUnixTime(value).replace(/T.*/, ''));
 
 function inUtc(value: string, suffix = ''): string {
   const instant = instantOf(withoutUnixTime(value));

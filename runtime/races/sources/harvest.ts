@@ -13,7 +13,7 @@ import { ForeignCopy } from '../../harvest/copies/copier.ts';
 import { copiers } from '../../harvest/copies/copiers.ts';
 import { keyOfContext, readCaseData, readHarvest } from '../../harvest/stored-harvest.ts';
 import { announceFailure } from '../replay-watch.ts';
-import { atOwnTime, isImprovement, mayNeedOwnTime, ownTimeOf } from './own-time.ts';
+import { atOwnTime, hasMovedClock, isImprovement, mayNeedOtherTime, ownTimeOf } from './own-time.ts';
 import type { Sender, SenderSetting } from './sender.ts';
 
 /** The time for the background work of the first cases, which must not write into the data of the next. */
@@ -65,6 +65,7 @@ interface CaseSetting extends SenderSetting {
   readonly folder: string;
   readonly harvested: HarvestedCase<string>;
   readonly index: number;
+  readonly suiteEndMs: number;
 }
 
 /** Resolves with the recorded requests. An experiment has none, and ends the case at its own position. */
@@ -85,15 +86,17 @@ async function attemptCase(setting: CaseSetting, isAtOwnTime: boolean): Promise<
   return recorded;
 }
 
-/** The first recording tries a case again at its own time if it has not replayed, and keeps the better attempt. */
+/** The first recording tries a case again at the other time if it has not replayed, and keeps the better attempt. */
 async function sendCase(setting: CaseSetting): Promise<readonly RecordedRequest[]> {
-  const { harvested, index, trial, observer } = setting;
-  const attemptAtOwnTime = () => atOwnTime(harvested, setting, () => attemptCase(setting, true));
-  if (trial.casesAtOwnTime?.includes(index)) return attemptAtOwnTime();
-  const usual = await attemptCase(setting, false);
-  if (trial.casesAtOwnTime !== undefined || ownTimeOf(harvested) === undefined || !mayNeedOwnTime(usual)) return usual;
-  const repeated = await attemptAtOwnTime();
-  const [kept, other] = isImprovement(usual, repeated) ? [repeated, usual] : [usual, repeated];
+  const { harvested, index, suiteEndMs, trial, observer } = setting;
+  const attempt = (isAtOwnTime: boolean): Promise<readonly RecordedRequest[]> =>
+    isAtOwnTime ? atOwnTime(harvested, setting, () => attemptCase(setting, true)) : attemptCase(setting, false);
+  if (trial.casesAtOwnTime !== undefined) return attempt(trial.casesAtOwnTime.includes(index));
+  const prefersOwnTime = hasMovedClock(harvested, suiteEndMs);
+  const first = await attempt(prefersOwnTime);
+  if (ownTimeOf(harvested) === undefined || !mayNeedOtherTime(first)) return first;
+  const second = await attempt(!prefersOwnTime);
+  const [kept, other] = isImprovement(first, second) ? [second, first] : [first, second];
   observer.withdraw(other);
   return kept;
 }
@@ -120,7 +123,7 @@ function isWorthRecording(
 export const sendHarvest: Sender<'harvest'> = async ({ folder }, setting) => {
   const { trial, urls, stopped, observer, gaps, scope } = setting;
   const [url = ''] = urls.values();
-  const { cases, readers } = readHarvest(folder);
+  const { cases, readers, endedAtMs } = readHarvest(folder);
   const wanted = trial.experiment && caseAt(trial.experiment.position);
   const warmsUp = trial.experiment !== undefined && isWarm(trial.experiment);
   const hasWorkers = hasWorkerRole(setting.test, setting.system);
@@ -138,7 +141,7 @@ export const sendHarvest: Sender<'harvest'> = async ({ folder }, setting) => {
       scope.announce?.(`recorded ${index} of ${cases.length} cases with seed ${setting.test.spec.seed}`);
     if (wanted === undefined && !isWorthRecording(harvested, replayed)) continue;
     try {
-      const recorded = await sendCase({ ...setting, url, folder, harvested, index });
+      const recorded = await sendCase({ ...setting, url, folder, harvested, index, suiteEndMs: endedAtMs });
       const [first] = recorded;
       if (trial.watchesIdle && isFirst && first?.origin) announceFailure(first.origin, setting);
       isFirst &&= first === undefined;

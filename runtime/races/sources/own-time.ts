@@ -3,11 +3,18 @@
  * that needs this gets it, because the clocks of its boots can then differ by only a second, which shows fewer of the values that follow them.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { HarvestedCase } from '../../../harness/harvest/harvest.ts';
 import type { RecordedRequest } from '../../../harness/races/trial.ts';
 import type { TrialSetting } from '../setting.ts';
 
 const clockShiftMsMax = 1300;
+
+/** A test whose clock is further from the end of its suite has set that clock. */
+const movedClockMsMin = 3_600_000;
+
+/** A case is loaded in a pause of the application, which a database measures on its wall clock. A step hides the recent statements. */
+const afterStepMs = 50;
 
 /** The simulated clocks cannot show a time before 1970, and their microseconds must stay exact. */
 const plausibleMs = { min: Date.UTC(1971, 0), max: Date.UTC(2200, 0) };
@@ -20,6 +27,10 @@ export function ownTimeOf({ requests }: HarvestedCase<unknown>): number | undefi
   return latestMs >= plausibleMs.min && latestMs <= plausibleMs.max ? Math.ceil(latestMs) : undefined;
 }
 
+/** Such a case may replay at any time, but its rows count towards a limit per day, for example, only at its own. */
+export const hasMovedClock = (harvested: HarvestedCase<unknown>, suiteEndMs: number): boolean =>
+  Math.abs((ownTimeOf(harvested) ?? suiteEndMs) - suiteEndMs) > movedClockMsMin;
+
 /** An experiment never returns from the `work` of its own case, so it keeps that time. */
 export async function atOwnTime<Result>(
   harvested: HarvestedCase<unknown>,
@@ -27,11 +38,15 @@ export async function atOwnTime<Result>(
   work: () => Promise<Result>,
 ): Promise<Result> {
   const deltaMs = ownTimeOf(harvested)! + Math.min(trial.clockShiftMs ?? 0, clockShiftMsMax) - Date.now();
-  scope.stepClocks?.(deltaMs);
+  const step = async (stepMs: number): Promise<void> => {
+    scope.stepClocks?.(stepMs);
+    await sleep(afterStepMs);
+  };
+  await step(deltaMs);
   try {
     return await work();
   } finally {
-    scope.stepClocks?.(-deltaMs);
+    await step(-deltaMs);
   }
 }
 
@@ -39,7 +54,7 @@ const deviatingOf = (attempt: readonly RecordedRequest[]): readonly RecordedRequ
   attempt.filter(({ origin }) => origin?.deviation !== undefined);
 
 /** A request without a reply has ended or blocked the server, which is too costly to repeat. */
-export const mayNeedOwnTime = (attempt: readonly RecordedRequest[]): boolean =>
+export const mayNeedOtherTime = (attempt: readonly RecordedRequest[]): boolean =>
   deviatingOf(attempt).length > 0 && attempt.every(({ reply }) => reply.status !== undefined);
 
 /** If only the login has improved, the later failure is still the one that the user must see. */

@@ -71,6 +71,18 @@ test.skipIf(!runners || !node).each([
   });
 });
 
+test.skipIf(!runners || !node)(
+  'better-sqlite3 yields the rows before a write that is a later statement of exec',
+  async () => {
+    const withScript = `const run = (sql, values, done) =>
+    done ? (db.prepare(sql).run(values), done()) : db.exec("BEGIN; UPDATE items SET name = 'Ann''s'; COMMIT");`;
+    const uses = usesIn(await eventsOf(node, ['-e', suiteWith(withScript)]));
+    expect(uses).toHaveLength(1);
+    expect(uses[0].statements[0]).toContain('UPDATE items');
+    expect(uses[0].data.tables[0].rows[0][1]).toBe('Zoë');
+  },
+);
+
 test.skipIf(!hasRails)('Rails yields the uncommitted rows before the first write', async () => {
   const suite = pathOf('../../../engine/races/testing/harvest/rails/suite.rb');
   const uses = usesIn(await eventsOf('ruby', [suite], { DATABASE_URL: 'sqlite3::memory:' }));

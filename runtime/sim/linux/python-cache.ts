@@ -27,9 +27,12 @@ compileall.compile_dir(os.path.dirname(os.__file__), quiet=2, rx=re.compile('/(t
 compileall.compile_dir(sys.argv[1], quiet=2)
 `;
 
-/** Python replaces a link whose file is outdated, and never writes through it. Before 3.8, it would ignore the folder. */
+/**
+ * Python replaces a link whose file is outdated, and never writes through it. Before 3.8, it would ignore the folder.
+ * The project's files are copied, because they may change, and because `compileall` refuses to replace a link.
+ */
 const linkScript = `
-import os, sys
+import os, shutil, sys
 assert sys.version_info >= (3, 8)
 packages, project = sys.argv[1:]
 for top, skipped in [(os.path.dirname(os.__file__), ['test', 'idlelib']), (packages, []), (project, ['node_modules'])]:
@@ -41,7 +44,7 @@ for top, skipped in [(os.path.dirname(os.__file__), ['test', 'idlelib']), (packa
         os.makedirs(mirror, exist_ok=True)
         for name in names:
             if name.endswith(sys.implementation.cache_tag + '.pyc') and not os.path.lexists(mirror + '/' + name):
-                os.symlink(folder + '/' + name, mirror + '/' + name)
+                (shutil.copyfile if top == project else os.symlink)(folder + '/' + name, mirror + '/' + name)
 `;
 
 interface Environment {
