@@ -136,7 +136,7 @@ export const commandOptions = {
     variants: {
       replay: {
         type: types.integer('runs', 1, 10_000),
-        help: "how often to repeat a test that runs in real time (default: 5), or a suite's test whose stored run passes (default: 100)",
+        help: "how often to repeat a test in real time (default: 5), or a suite's test that now passes (default: 100)",
       },
       scorecard: {
         type: types.integer('seeds', 1, 100_000),

@@ -84,7 +84,7 @@ export interface ReplayResults {
 export interface ReplayOptions<State, Config, B extends Body, D extends Description>
   extends StoredRunInput<State, Config, B, D>,
     Controls {
-  /** How often to repeat a test that runs in real time (default: 5), or a suite's test whose stored run passes (default: 100). */
+  /** How often to repeat a test in real time (default: 5), or a suite's test that now passes (default: 100). */
   readonly runs?: number | undefined;
   /** The client command, if the test has one. The stored command is never run. */
   readonly client?: string | undefined;

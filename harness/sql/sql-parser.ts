@@ -4,6 +4,7 @@ import type { ParseResult } from 'libpg-query';
 import { secretMask } from '../secrets/secrets.ts';
 import { orUndefined } from '../support/or-undefined.ts';
 import type { SqlProtocol } from '../systems/database-protocol.ts';
+import { descriptorOf } from '../systems/databases.ts';
 import { asPostgresSyntax } from './mysql-translation.ts';
 
 let parse: ((sql: string) => ParseResult) | undefined;
@@ -30,7 +31,7 @@ export async function loadSqlParser(): Promise<void> {
 export function exactTreeOf(sql: string, protocol?: SqlProtocol): ParseResult | undefined {
   const asGiven = () => orUndefined(() => (sql.includes('`') ? undefined : parse?.(sql)));
   const translated = () => orUndefined(() => parse?.(asPostgresSyntax(sql)));
-  return protocol === 'mysql' ? (translated() ?? asGiven()) : (asGiven() ?? translated());
+  return descriptorOf(protocol)?.needsSqlTranslation ? (translated() ?? asGiven()) : (asGiven() ?? translated());
 }
 
 /** Like `exactTreeOf`, but its locations are indexes in `sql`. The parser counts bytes, so other alphabets become `x`. */

@@ -7,6 +7,8 @@ export interface DatabaseDescriptor<Definition extends { readonly kind: string }
   readonly schemes: readonly string[];
   readonly port: number;
   readonly isSql: boolean;
+  /** Set if PostgreSQL's parser accepts some of its statements with another meaning. */
+  readonly needsSqlTranslation?: true;
   /** The schemas that hold the server's own tables. */
   readonly systemSchemas: readonly string[];
   /** Whether concurrent requests of an application usually share one connection. */

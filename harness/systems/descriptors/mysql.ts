@@ -28,6 +28,7 @@ export const mysql: DatabaseDescriptor<MysqlDatabase> = {
   schemes: ['mysql', 'mariadb'],
   port: 3306,
   isSql: true,
+  needsSqlTranslation: true,
   systemSchemas: ['information_schema', 'mysql', 'sys', 'performance_schema'],
   sharesConnections: false,
   urlVariable: 'DATABASE_URL',
