@@ -9,11 +9,9 @@ import {
   type Variation,
 } from '../../harness/suite/test-run.ts';
 import { type FinishedRun, failureKeyOf, type PerformTest, withFiredStalls } from './test-search.ts';
-import { orderStallMs } from './variations.ts';
+import { orderStallMs, shortestStallMs } from './variations.ts';
 
 type Change = Partial<Pick<Variation, 'stalls' | 'delays'>>;
-
-const stallMsMin = 0.125;
 
 /** Any change shifts the rest of a run, so the same seed may pass by chance. These many others are tried too. */
 const otherSeeds = { usual: 2, forOrder: 8, forEvidence: 10 };
@@ -85,8 +83,8 @@ class Shrinker {
 
   async #shorten(index: number): Promise<void> {
     const timeMs = (): number => this.#stalls[index]?.timeMs ?? 0;
-    if (timeMs() <= stallMsMin || (await this.#acceptsStall(index, { timeMs: stallMsMin }, 0))) return;
-    while (timeMs() > stallMsMin && (await this.#acceptsStall(index, { timeMs: timeMs() / 2 })));
+    if (timeMs() <= shortestStallMs || (await this.#acceptsStall(index, { timeMs: shortestStallMs }, 0))) return;
+    while (timeMs() > shortestStallMs && (await this.#acceptsStall(index, { timeMs: timeMs() / 2 })));
   }
 
   async #shortenDelays(): Promise<void> {

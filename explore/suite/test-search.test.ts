@@ -13,7 +13,11 @@ const settings = { seed: 1, dayMs: 0, delayMsMax: 32, runsMax: 60, batchMax: 8 }
 const failed = { ending: 'failed', reason: 'exited with code 1' };
 
 /** `decide` returns the fields in which a run differs from one that passes. */
-function scripted(decide, places = ['read', 'write', 'close'].map((name) => placeAt(name))) {
+function scripted(
+  decide,
+  places = ['read', 'write', 'close'].map((name) => placeAt(name)),
+  runsMax = settings.runsMax,
+) {
   const runs = [];
   const reached = places.map((place) => ({ place, timesNs: [1, 2, 3] }));
   const perform = async (run) => {
@@ -31,7 +35,7 @@ function scripted(decide, places = ['read', 'write', 'close'].map((name) => plac
     const census = run.takesCensus && { census: { places: reached, withoutPlaces: {} } };
     return { ...passing, hits: run.stalls.map(({ count }) => count), digest: `${run.seed}`, ...census, ...decide(run) };
   };
-  return { runs, perform, search: new TestSearch({ program: '.', name: 'Test' }, settings, perform) };
+  return { runs, perform, search: new TestSearch({ program: '.', name: 'Test' }, { ...settings, runsMax }, perform) };
 }
 
 async function resultFor(decide, nativeCodes = []) {
@@ -78,6 +82,36 @@ test.each([
   ['a slow disk', ({ delays }) => delays.diskMs >= 0.5],
 ])('a failure that needs %s is not called a race', async (_, fails) => {
   expect((await resultFor((run) => fails(run) && failed)).findings).toMatchObject([{ needs: 'delay' }]);
+});
+
+test('a failure behind several stalls is found, because a place keeps the stalls that led to it', async () => {
+  const usual = Array.from({ length: 20 }, (_, index) => placeAt(`usual${index}`));
+  const chain = ['usual7', 'second', 'third', 'fourth'];
+  const { search } = scripted(
+    (run) => {
+      const stalled = run.stalls.map(({ place }) => place.function);
+      const depth = chain.findIndex((name) => !stalled.includes(name));
+      if (depth === -1) return failed;
+      const places = [...usual, ...chain.slice(1, depth + 1).map((name) => placeAt(name))];
+      return run.takesCensus && { census: { places: places.map((place) => ({ place, timesNs: [1] })) } };
+    },
+    [],
+    400,
+  );
+  await search.search();
+  expect(search.failures[0].run.stalls.map(({ place }) => place.function)).toEqual(expect.arrayContaining(chain));
+});
+
+test('only a test with few visits of places takes a census in every run', async () => {
+  const censusesOf = async (count) => {
+    const { search, runs } = scripted(
+      () => ({}),
+      Array.from({ length: count }, (_, line) => placeAt('read', line)),
+    );
+    await search.search();
+    return runs.filter(({ takesCensus }) => takesCensus).length;
+  };
+  expect([await censusesOf(3), await censusesOf(300)]).toEqual([60, 3]);
 });
 
 test('a failure that depends only on the seed blames no stall', async () => {

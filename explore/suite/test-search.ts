@@ -12,7 +12,7 @@ import {
   type Variation,
 } from '../../harness/suite/test-run.ts';
 import { type Random, randomStream } from '../../harness/support/random.ts';
-import { orderStallMs, plainVariation, VariationPlanner } from './variations.ts';
+import { isPlain, orderStallMs, plainVariation, VariationPlanner } from './variations.ts';
 
 /** Resolves with undefined if the time is over. */
 export type PerformTest = (run: TestRun) => Promise<TestOutcome | undefined>;
@@ -48,6 +48,9 @@ const runsMin = 5;
 
 const failureKindsMax = 4;
 
+/** A census stops the program at each visit that it records. This many cost less than the start of a run. */
+const cheapCensusVisits = 256;
+
 /** Two failures are alike if they have the same key. */
 export const failureKeyOf = ({ ending, reason, symptom }: TestOutcome): string =>
   ending === 'failed' ? `${reason} ${symptom}` : 'did not end';
@@ -59,8 +62,6 @@ export function withFiredStalls({ run, outcome }: FinishedRun): FinishedRun {
   );
   return { run: { ...run, stalls }, outcome: { ...outcome, hits: stalls.map(({ count }) => count) } };
 }
-
-const isPlain = ({ stalls, delays }: Variation): boolean => stalls.length + Object.keys(delays).length === 0;
 
 const hasLongDelay = ({ stalls, delays }: Variation): boolean =>
   Object.keys(delays).length > 0 || stalls.some(({ timeMs }) => timeMs > orderStallMs);
@@ -94,6 +95,7 @@ export class TestSearch {
   readonly #failures = new Map<string, { short?: FinishedRun; long?: FinishedRun }>();
   #planned = 0;
   #calls = 0;
+  #censusVisits = 0;
 
   constructor(test: TestId, search: SearchSettings, perform: PerformTest) {
     this.test = test;
@@ -139,11 +141,12 @@ export class TestSearch {
     return this.skip !== undefined || this.all.failures >= failures || this.abortedRuns >= aborts;
   }
 
-  /** Stalls lead to further code, so ever rarer runs take another census. */
+  /** Stalls lead to further code. Each run takes a census if that is cheap, and otherwise ever rarer ones do. */
   #runOf(variation: Variation): TestRun {
     const number = ++this.#planned;
     const isPowerOfFour = (number & (number - 1)) === 0 && (number & 0x55555555) !== 0;
-    return { test: this.test, ...variation, ...this.settings, ...(isPowerOfFour && { takesCensus: true }) };
+    const takesCensus = isPowerOfFour || this.#censusVisits <= cheapCensusVisits;
+    return { test: this.test, ...variation, ...this.settings, ...(takesCensus && { takesCensus }) };
   }
 
   /** Makes the first runs, and decides whether the test needs ftest's own variables. Returns false if the time is over. */
@@ -185,14 +188,18 @@ export class TestSearch {
     const { ending, census, simulatedMs } = outcome;
     const { yieldAt } = run;
     this.#calls += outcome.calls;
-    if (census !== undefined) this.planner.learn(census.places, ending === 'passed' ? simulatedMs : undefined);
-    Object.assign(this.withoutPlaces, census?.withoutPlaces);
+    const fired = withFiredStalls({ run, outcome });
+    if (census !== undefined) {
+      this.planner.learn(census.places, fired.run, ending === 'passed' ? simulatedMs : undefined);
+      this.#censusVisits = census.places.reduce((sum, { timesNs }) => sum + timesNs.length, 0);
+      Object.assign(this.withoutPlaces, census.withoutPlaces);
+    }
     if (yieldAt !== undefined) this.settings = { ...this.settings, yieldAt };
     if (ending === 'skipped') this.skip ??= outcome;
     else if (ending === 'aborted') {
       this.abortedRuns++;
       this.firstAbort ??= outcome;
-    } else this.#recordVerdict(withFiredStalls({ run, outcome }), isPlain(run));
+    } else this.#recordVerdict(fired, isPlain(run));
   }
 
   #recordVerdict(finished: FinishedRun, wasPlain: boolean): void {

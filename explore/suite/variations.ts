@@ -1,6 +1,7 @@
 /**
  * Chooses the stalls and delays of a test's runs. Stalls are only at places that an earlier run has reached after its second thread had started,
- * and every such place gets its turn before any gets another.
+ * and every such place gets its turn before any gets another. A place that only stalls have led to usually gets those stalls too, so an order
+ * that needs several specific stalls is found one stall at a time.
  */
 import { type CodePlace, entryPosition, placeNameOf, type ReachedPlace } from '../../harness/recording/code-places.ts';
 import {
@@ -8,6 +9,7 @@ import {
   type Delays,
   type Stall,
   shortestTimerMs,
+  stalledMsOf,
   type Variation,
 } from '../../harness/suite/test-run.ts';
 import type { Random } from '../../harness/support/random.ts';
@@ -15,18 +17,27 @@ import type { Random } from '../../harness/support/random.ts';
 /** Long enough for the other threads to get far ahead, and for a few exchanges on loopback. */
 export const orderStallMs = shortestTimerMs / 2;
 
+/** A stall that must end before another one, which has begun earlier. */
+export const shortestStallMs = orderStallMs / 4;
+
 /** The longest delays, unless the limit of a run is lower. */
 const delaysMsMax = { threadsMs: 8, loopbackMs: 2, diskMs: 8 };
 
 /** A run has up to this many stalls, or one for each so many places of a large test. */
 const stallsPerRun = { usual: 6, placesPerStall: 24, max: 48 };
 
+const addedStallsMax = 3;
+
 export const plainVariation = (seed: number): Variation => ({ seed, stalls: [], delays: {} });
+
+export const isPlain = ({ stalls, delays }: Variation): boolean => stalls.length + Object.keys(delays).length === 0;
 
 export class VariationPlanner {
   readonly #random: Random;
   readonly #delayMsMax: number;
   readonly #reached = new Map<string, ReachedPlace>();
+  /** The run that first reached each place, unless a run without stalls and delays has reached it too. */
+  readonly #leads = new Map<string, Variation>();
   /** The places whose turn is still to come. */
   #deck: ReachedPlace[] = [];
   /** The simulated duration of the test. */
@@ -42,10 +53,14 @@ export class VariationPlanner {
     return [...this.#reached.values()];
   }
 
-  learn(places: readonly ReachedPlace[], durationMs: number | undefined): void {
+  /** @param variation The run that has reached these places, with only the stalls that fired. */
+  learn(places: readonly ReachedPlace[], variation: Variation, durationMs: number | undefined): void {
+    const { seed, stalls, delays } = variation;
     this.#durationMs ||= durationMs ?? 0;
     for (const reached of places) {
       const name = placeNameOf(reached.place);
+      if (isPlain(variation)) this.#leads.delete(name);
+      else if (!this.#reached.has(name)) this.#leads.set(name, { seed, stalls, delays });
       if (reached.timesNs.length > (this.#reached.get(name)?.timesNs.length ?? 0)) this.#reached.set(name, reached);
     }
   }
@@ -58,6 +73,8 @@ export class VariationPlanner {
     const { usual, placesPerStall, max } = stallsPerRun;
     const countMax = Math.min(max, Math.max(usual, Math.floor(this.#reached.size / placesPerStall)));
     const places = hasPlaces ? Array.from({ length: random.between(1, countMax) }, () => this.#nextPlace()) : [];
+    const lead = places[0] && this.#leads.get(placeNameOf(places[0].place));
+    if (lead !== undefined && random.chance(2, 3)) return this.#following(lead, places, seed);
     const delays = !hasPlaces || random.chance(1, 6) ? this.#chooseDelays() : {};
     return { seed, stalls: this.stallsAt(places), delays };
   }
@@ -74,6 +91,15 @@ export class VariationPlanner {
       budgetMs -= visits.count * timeMs;
       return { place: reached.place, ...visits, timeMs };
     });
+  }
+
+  /** Adds short stalls to a run. Its own stalls may have mattered only with its seed, so half of the results keep that. */
+  #following(lead: Variation, places: readonly ReachedPlace[], otherSeed: number): Variation {
+    const room = Math.floor(Math.max(0, this.#delayMsMax - stalledMsOf(lead.stalls)) / shortestStallMs);
+    const added = places
+      .slice(0, Math.min(room, addedStallsMax))
+      .map((reached): Stall => ({ place: reached.place, ...this.#chooseVisits(reached, 1), timeMs: shortestStallMs }));
+    return { ...lead, seed: this.#random.pick([lead.seed, otherSeed]), stalls: [...lead.stalls, ...added] };
   }
 
   /** Synchronization is likelier to matter than the entry of a function, so it gets two turns. */
