@@ -268,9 +268,9 @@ os.write(real, b'3'); os.fsync(real)`;
 
 test("the front end accesses a machine's files only through its tape", () => {
   const folder = fileURLToPath(new URL('..', import.meta.url));
-  // Function coverage reads only executables, and must stay out of the tape.
+  // Function coverage and places read only executables, and must stay out of the tape.
   const usesOnlyRealFiles =
-    /^(?:(?:checkpoint|functions)\/|(?:executable|launch|launcher|python-cache|runtime-defaults|supervisor)\.ts)|test/;
+    /^(?:(?:checkpoint|functions|places)\/|(?:executable|launch|launcher|python-cache|runtime-defaults|supervisor)\.ts)|test/;
   const importsDirectAccess =
     /import (?!type )(?!\{ (?:(?:constants|type \w+),? )+\})[^;]*(?:'node:fs|file-tree\.ts)';/;
   const sources = readdirSync(folder, { recursive: true }).filter(
