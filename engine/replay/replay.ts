@@ -130,7 +130,9 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   const suiteFiles = schedules.filter(isSuiteFindingFile);
   checkOptionsApply(options, raceFiles.length, schedules.length);
   if (options.suite !== undefined && suiteFiles.length === 0)
-    throw BadInput.conflict('--suite applies only to findings of a suite: remove it');
+    throw existsSync(path)
+      ? BadInput.conflict(`${path} has no finding of a suite: specify such a file, or remove --suite`)
+      : BadInput.notARun(`${path} does not exist; specify a finding's file, or a folder of such files`);
   if (programDir !== undefined && suiteFiles.length > 0)
     throw BadInput.conflict('--program-dir does not apply to findings of a suite: remove it');
   if (!inspect && (stopAtMs ?? port) !== undefined) throw BadInput.invalidValue('--stop-at and --port need --inspect');

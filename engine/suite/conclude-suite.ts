@@ -1,4 +1,5 @@
 /** Gives the search of a suite its verdict, and stores it with a file for each finding. */
+import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestSearch } from '../../explore/suite/test-search.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
@@ -13,6 +14,7 @@ import { createSuiteFolder, writeSuiteSearch } from '../../reports/store/stored-
 import { renderSuiteJunit } from '../../reports/suite/suite-junit.ts';
 import { headlineOf } from '../../reports/suite/suite-text.ts';
 import type { NativeSuite } from '../../runtime/real/suite/native-suite.ts';
+import { shellPath } from '../../runtime/real/suite/test-programs.ts';
 import type { Options } from '../options/table.ts';
 import type { Session } from '../progress.ts';
 import { build, version } from '../version.ts';
@@ -53,10 +55,11 @@ function storeFindings({ suite, command, results }: FinishedSearch, folder: stri
   });
 }
 
-/** A shell or another tool on the way to a test is of no interest if that test has places. */
+/** A tool on the way to a test is of no interest if that test has places, and neither is the shell if it has started a program. */
 function withoutPlacesIn(searches: readonly TestSearch[]): SuiteResults['withoutPlaces'] {
   const unstalled = searches.filter(({ planner }) => planner.places.length === 0);
   const reasons = new Map(unstalled.flatMap(({ withoutPlaces }) => Object.entries(withoutPlaces)));
+  if (reasons.size > 1) reasons.delete(realpathSync(shellPath));
   return [...reasons].map(([path, reason]) => ({ path, reason }));
 }
 

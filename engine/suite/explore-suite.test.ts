@@ -98,6 +98,9 @@ describe.runIf(hasSupervisor && process.arch === 'x64')(
         );
         writeFileSync(join(project, 'bank/bank.go'), fixed);
         expect(await replay()).toMatchObject({ valid: true, runs: 21 });
+        writeFileSync(join(project, 'bank/bank.go'), `${fixed}func broken() { misspelled() }`);
+        const { findings } = await ftestIn(project, 'replay', file, '--suite', 'go test ./...');
+        expect(JSON.stringify(findings)).toContain('undefined: misspelled');
       },
     );
 
@@ -133,7 +136,40 @@ describe.runIf(hasSupervisor && process.arch === 'x64')(
       onTestFinished(() => delete process.env.HOME_TOWN);
       const { valid, tests, withoutPlaces } = await explore(project, '/usr/bin/python3 -S check.py', 3);
       expect({ valid, tests }).toMatchObject({ valid: true, tests: [{ status: 'passed', runs: 3, places: 0 }] });
-      expect(withoutPlaces).toContainEqual({ path: mentioning('python'), reason: mentioning('Python') });
+      expect(withoutPlaces).toEqual([{ path: mentioning('python'), reason: mentioning('Python') }]);
+    });
+
+    test('finds a race directly after a thread has woken another, in a program without places', async () => {
+      const source = `#include <pthread.h>
+        #include <semaphore.h>
+        #include <unistd.h>
+        sem_t done;
+        volatile int result;
+        void *work(void *unused) { usleep(5000); sem_post(&done); result = 1; return unused; }
+        int main() {
+          pthread_t thread;
+          sem_init(&done, 0, 0), pthread_create(&thread, 0, work, 0), sem_wait(&done);
+          return result != 1;
+        }`;
+      const project = folderWith({ 'early.c': source });
+      shell(project, 'cc -s -pthread -o early early.c');
+      expect((await explore(project, './early', 30)).tests).toMatchObject([{ status: 'flaky', places: 0 }]);
+    });
+
+    test.runIf(has('c++'))('explains a deadlock between lambdas that were inlined into the library', async () => {
+      const source = `#include <mutex>
+        #include <thread>
+        int main() {
+          std::mutex a, b;
+          std::thread one([&] { std::lock_guard<std::mutex> outer(a), inner(b); });
+          std::thread other([&] { std::lock_guard<std::mutex> outer(b), inner(a); });
+          one.join(), other.join();
+        }`;
+      const project = folderWith({ 'locks.cc': source });
+      shell(project, 'c++ -O2 -g -pthread -o locks locks.cc');
+      const { tests } = await explore(project, './locks --filter=Locks.* "a?"');
+      expect(tests).toMatchObject([{ test: { program: './locks' }, ...flaky('order', 'operator()') }]);
+      expect(waitsOf(tests[0])).toEqual(['locks.cc:7', 'locks.cc:5', 'locks.cc:6']);
     });
 
     test('finds a race in code that is hot before the first thread starts, and masks the secrets in its output', async () => {
@@ -192,6 +228,9 @@ describe.runIf(hasSupervisor && process.arch === 'x64')(
       expect(await attempt('--suite', 'go', 'test')).toMatchObject(rejection('conflict', 'quotes'));
       expect(await attempt('--suite', 'go test', '--nemesis', 'kill')).toMatchObject(
         rejection('conflict', '--nemesis'),
+      );
+      expect(await ftestHere(['replay', 'absent.yaml', '--suite', 'go test'], { cwd: project })).toMatchObject(
+        rejection('not-a-run', 'does not exist'),
       );
       expect(await attempt('raft', '--max-delay', '1')).toMatchObject(rejection('conflict', '--max-delay'));
     });

@@ -60,7 +60,7 @@ async function replayFailure(file: string, suite: BuiltSuite, runsMax: number, s
   const { test, build, variation, settings, digest } = readSuiteFinding(file);
   const name = describeTest(test, suite.native.programs.size === 1);
   if (!suite.native.tests.some((each) => each.program === test.program && each.name === test.name))
-    throw SpecError.unknownName(`the suite has no test ${describeTest(test)}`);
+    throw SpecError.unknownName([`the suite has no test ${describeTest(test)}`, ...suite.native.omissions].join('; '));
   const isSameBuild = suite.native.programs.get(test.program)!.digest === build;
   const { yieldAt, ...portable } = settings;
   const exact = await suite.run(

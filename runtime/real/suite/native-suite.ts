@@ -27,7 +27,8 @@ const commandNotFound = 127;
 /** Such a command is never run in the simulator as a whole, because it would compile there. */
 const callsTestTool = /(?:^|[\s/])(?:go|cargo)\s(?:.*\s)?(?:test|t)(?:\s|$)/;
 
-const quoted = ({ output }: EndedSuite): string => output.map((line) => `\n  ${line}`).join('');
+const quoted = ({ output }: EndedSuite): string =>
+  output.map((line) => `\n  ${line.replaceAll('\t', '    ')}`).join('');
 
 function describeLostFiles(isolation: Isolation): string | undefined {
   const { files, omitted } = isolation.changedFiles({ count: 100, mebibytes: 1 });
@@ -94,15 +95,15 @@ export class NativeSuite {
     if (recorded.length === 0 && ended.exitCode !== commandNotFound && !callsTestTool.test(command))
       return [shellProgramOf(command)];
     if (recorded.length === 0) {
-      const advice = 'It runs without a network, so its dependencies must have been downloaded. Its output ends with:';
+      const advice = 'If it lacks a dependency, download that first, because it runs without a network.';
       throw SpecError.invalidValue(
         ended.exitCode === 0
           ? `${command} started no test program that ftest could see, which can happen if it sets GOFLAGS or -exec. Its output ends with:${quoted(ended)}`
-          : `${failure} before it started a test program. ${advice}${quoted(ended)}`,
+          : `${failure} before it started a test program. Its output ends with:${quoted(ended)}\n${advice}`,
       );
     }
     const programs = testProgramsOf(recorded);
-    if (ended.exitCode !== 0) this.omissions.push(`${failure}, so some tests may be missing:${quoted(ended)}`);
+    if (ended.exitCode !== 0) this.omissions.push(`some tests may be missing, because ${failure}:${quoted(ended)}`);
     if (programs.length < recorded.length)
       this.omissions.push('some test programs were built inside the project: remove --target-dir, or build them first');
     this.lostFiles = describeLostFiles(isolation);

@@ -80,9 +80,15 @@ export function testProgramsOf(recorded: readonly RecordedProgram[]): readonly T
   });
 }
 
+/** A wildcard in an option's value, as in `--gtest_filter=Locks.*`, matches no file, so a shell would leave it unchanged. */
+function needsShell(command: string): boolean {
+  const unquoted = command.replace(/'[^']*'|"[^"$`\\]*"/g, '');
+  return /[$`|&;<>()~\n]/.test(unquoted) || /[*?]/.test(unquoted.replace(/\s-[\w.-]+=\S*/g, ''));
+}
+
 /** Returns the program if a command only starts an executable below the working folder, perhaps with variables and arguments. */
 export function directProgramOf(command: string): TestProgram | undefined {
-  const words = /[$`|&;<>()*?~\n]/.test(command.replace(/'[^']*'/g, '')) ? [] : splitWords(command);
+  const words = needsShell(command) ? [] : splitWords(command);
   const start = words.findIndex((word) => !/^\w+=/.test(word));
   const [path = '', ...args] = words.slice(start);
   const file = resolve(path);
@@ -95,11 +101,13 @@ export function directProgramOf(command: string): TestProgram | undefined {
   return { name: path, framework, file, args, cwd: process.cwd(), variables, digest: digestOf(executable) };
 }
 
+export const shellPath = '/bin/sh';
+
 /** Returns the single test that a whole command is. */
 export const shellProgramOf = (command: string): TestProgram => ({
   name: 'the command',
   framework: 'command',
-  file: '/bin/sh',
+  file: shellPath,
   args: ['-c', command],
   cwd: process.cwd(),
   variables: {},

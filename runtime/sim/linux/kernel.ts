@@ -36,6 +36,8 @@ export interface RandomStalls {
   readonly rarities: readonly number[];
   /** The longest stall is 0.25 ms, doubled this many times. */
   readonly doublings: number;
+  /** Whether a thread that has woken another may also stall briefly after that call. */
+  readonly preemptsWakers?: boolean;
 }
 
 /** Races need frequent stalls, and long sequences rare ones. */
@@ -190,10 +192,10 @@ export class Kernel implements Channel, CallInterceptor {
 
   #configure(): void {
     const { timing } = this.#owner;
-    const { rarities, doublings } = this.#kernels.randomStalls ?? usualStalls;
+    const { rarities, doublings, preemptsWakers = false } = this.#kernels.randomStalls ?? usualStalls;
     const settings = [timing.below(2 ** 31), timing.pick(rarities), stepLimitS] as const;
-    const flags = [Number(this.#forwardsFileChanges), doublings + 1, Number(this.#kernels.defersCounting ?? false)];
-    this.#supervisor.send('configure', settings, Buffer.from(flags));
+    const flags = [this.#forwardsFileChanges, doublings + 1, this.#kernels.defersCounting ?? false, preemptsWakers];
+    this.#supervisor.send('configure', settings, Buffer.from(flags.map(Number)));
   }
 
   /** Returns the first of some new ids for programs and streams. */

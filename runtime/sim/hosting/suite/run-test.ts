@@ -91,7 +91,7 @@ class SimulatedTest {
     const doublings = Math.max(0, 31 - Math.clz32(threadsMs / callStallMs));
     Object.assign(world.stateOf(kernelsOf), {
       yieldPoints: run.yieldAt,
-      randomStalls: { ...usualStalls, doublings },
+      randomStalls: { ...usualStalls, doublings, preemptsWakers: true },
       defersCounting: true,
     });
     const machine = new Machine(world, machineName, '10.0.0.1');

@@ -1,36 +1,41 @@
 /** Maps addresses to source lines with the section .debug_line. See section 6.2 of DWARF 5. Versions 2 to 5 are read, in their 32-bit format. */
 import { isAbsolute, join } from 'node:path';
+import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { type ElfFile, textAt } from '../functions/elf-file.ts';
 import { DwarfCursor } from './dwarf-cursor.ts';
+import { longFormatMark, readForm } from './dwarf-forms.ts';
 
 export interface SourceLine {
   readonly file: string;
   readonly line: number;
 }
 
+/** The part of the section for one unit. */
+export interface LineProgram {
+  readonly offset: number;
+  /** By the numbers that the unit uses. */
+  readonly files: readonly (string | undefined)[];
+}
+
 /** The rows of contiguous code. The last address is the end of that code. */
 interface Sequence {
+  readonly program: LineProgram;
   readonly addresses: number[];
   readonly lines: number[];
   readonly files: (string | undefined)[];
 }
 
-interface Header {
+interface Header extends LineProgram {
   readonly instructionBytes: number;
   readonly lineBase: number;
   readonly lineRange: number;
   /** The number of operands of each standard opcode, from 1. */
   readonly operandCounts: readonly number[];
-  /** By the numbers that the program uses. */
-  readonly files: readonly (string | undefined)[];
 }
 
 const opcodes = { extended: 0, copy: 1, advancePc: 2, advanceLine: 3, setFile: 4, constAddPc: 8, fixedAdvancePc: 9 };
 const extendedOpcodes = { endSequence: 1, setAddress: 2 };
 const contentTypes = { path: 1, folder: 2 };
-const forms = { string: 0x08, block: 0x09, strp: 0x0e, udata: 0x0f, data16: 0x1e, lineStrp: 0x1f };
-const fixedFormBytes: Readonly<Record<number, number>> = { 11: 1, 5: 2, 6: 4, 7: 8 };
-const longFormatMark = 0xffffffff;
 
 /** Returns the index of the last item whose key is not above the address, or -1. */
 export function lastIndexAtOrBelow(length: number, keyAt: (index: number) => number, address: number): number {
@@ -49,35 +54,50 @@ const pathIn = (folder: string | undefined, name: string): string =>
 export class LineTable {
   /** Sorted by address. */
   readonly #sequences: Sequence[] = [];
-  readonly #stringsOf: (form: number) => Buffer;
+  readonly #stringsOf: (section: string) => Buffer;
 
   /** Throws a RangeError if the section is damaged. */
   constructor(elf: ElfFile) {
-    const strings: Record<number, Buffer> = {};
-    this.#stringsOf = (form) =>
-      (strings[form] ??= elf.debugBytesOf(form === forms.strp ? '.debug_str' : '.debug_line_str'));
+    const strings = new Map<string, Buffer>();
+    this.#stringsOf = (section) => getOrInsert(strings, section, () => elf.debugBytesOf(section));
     const cursor = new DwarfCursor(elf.debugBytesOf('.debug_line'));
     while (cursor.at < cursor.bytes.length) {
+      const offset = cursor.at;
       const length = cursor.unsigned(4);
       if (length === longFormatMark) break;
       const end = cursor.at + length;
-      if (length > 0) this.#run(this.#readHeader(cursor), cursor, end);
+      if (length > 0) this.#run(this.#readHeader(cursor, offset), cursor, end);
       cursor.at = end;
     }
     this.#sequences.sort((a, b) => a.addresses[0]! - b.addresses[0]!);
   }
 
   lineAt(address: number): SourceLine | undefined {
-    const all = this.#sequences;
-    const sequence = all[lastIndexAtOrBelow(all.length, (index) => all[index]!.addresses[0]!, address)];
-    if (sequence === undefined || address >= sequence.addresses.at(-1)!) return undefined;
+    const sequence = this.#sequenceAt(address);
+    if (sequence === undefined) return undefined;
     const row = lastIndexAtOrBelow(sequence.addresses.length, (index) => sequence.addresses[index]!, address);
     const [file, line] = [sequence.files[row], sequence.lines[row]!];
     return file === undefined || line === 0 ? undefined : { file, line };
   }
 
+  programAt(address: number): LineProgram | undefined {
+    return this.#sequenceAt(address)?.program;
+  }
+
+  /** Yields the start of each stretch of code that comes from one of these files. */
+  *addressesFrom(wanted: ReadonlySet<string | undefined>): Generator<number> {
+    for (const { addresses, files } of this.#sequences)
+      for (let row = 0; row < files.length - 1; row++) if (wanted.has(files[row])) yield addresses[row]!;
+  }
+
+  #sequenceAt(address: number): Sequence | undefined {
+    const all = this.#sequences;
+    const sequence = all[lastIndexAtOrBelow(all.length, (index) => all[index]!.addresses[0]!, address)];
+    return sequence !== undefined && address < sequence.addresses.at(-1)! ? sequence : undefined;
+  }
+
   /** Leaves the cursor at the start of the unit's program. */
-  #readHeader(cursor: DwarfCursor): Header {
+  #readHeader(cursor: DwarfCursor, offset: number): Header {
     const version = cursor.unsigned(2);
     if (version >= 5) cursor.skip(2);
     const programStart = cursor.unsigned(4) + cursor.at;
@@ -87,7 +107,7 @@ export class LineTable {
     const operandCounts = Array.from({ length: opcodeBase - 1 }, () => cursor.unsigned(1));
     const files = version >= 5 ? this.#readFiles(cursor) : readOldFiles(cursor);
     cursor.at = programStart;
-    return { instructionBytes, lineBase, lineRange, operandCounts, files };
+    return { offset, instructionBytes, lineBase, lineRange, operandCounts, files };
   }
 
   #readFiles(cursor: DwarfCursor): readonly string[] {
@@ -105,23 +125,16 @@ export class LineTable {
     });
   }
 
-  #readValue(cursor: DwarfCursor, form: number): string | number | undefined {
-    if (form === forms.string) return cursor.text();
-    if (form === forms.strp || form === forms.lineStrp) return textAt(this.#stringsOf(form), cursor.unsigned(4));
-    if (form === forms.udata) return cursor.varying();
-    if (form in fixedFormBytes) return cursor.unsigned(fixedFormBytes[form]!);
-    if (form !== forms.data16 && form !== forms.block) throw new RangeError(`unknown DWARF form ${form}`);
-    cursor.skip(form === forms.block ? cursor.varying() : 16);
-    return undefined;
+  #readValue(cursor: DwarfCursor, form: number): string | number {
+    const { kind, stored } = readForm(cursor, form);
+    if (kind !== 'stringOffset' && kind !== 'lineStringOffset') return stored;
+    return textAt(this.#stringsOf(kind === 'stringOffset' ? '.debug_str' : '.debug_line_str'), Number(stored));
   }
 
-  #run(
-    { instructionBytes, lineBase, lineRange, operandCounts, files }: Header,
-    cursor: DwarfCursor,
-    end: number,
-  ): void {
+  #run(program: Header, cursor: DwarfCursor, end: number): void {
+    const { instructionBytes, lineBase, lineRange, operandCounts, files } = program;
     const opcodeBase = operandCounts.length + 1;
-    let sequence: Sequence = { addresses: [], lines: [], files: [] };
+    let sequence: Sequence = { program, addresses: [], lines: [], files: [] };
     let [address, file, line] = [0, 1, 1];
     const addRow = (): void => {
       sequence.addresses.push(address);
@@ -142,7 +155,7 @@ export class LineTable {
           addRow();
           // The linker gives this address to code that it has discarded.
           if (sequence.addresses[0] !== 0) this.#sequences.push(sequence);
-          sequence = { addresses: [], lines: [], files: [] };
+          sequence = { program, addresses: [], lines: [], files: [] };
           [address, file, line] = [0, 1, 1];
         }
         cursor.at = next;

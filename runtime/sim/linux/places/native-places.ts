@@ -2,10 +2,10 @@
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { demangle } from '../functions/demangle.ts';
 import type { ElfFile, ElfSymbol } from '../functions/elf-file.ts';
-import { functionEntriesOf } from '../functions/function-table.ts';
 import { type Instruction, instructionsOf } from './instructions.ts';
 import { atomicOperation, entryAt, type Operation, type PlacedInstruction, placesAround } from './operations.ts';
-import { isInstalledSource, plainNameOf, type SymbolIndex } from './symbol-index.ts';
+import { OwnCode } from './own-code.ts';
+import { plainNameOf, type SymbolIndex } from './symbol-index.ts';
 
 /** The threads of POSIX and C11, and the libraries of C++ and Rust. A name that is missing here only costs a place. */
 const synchronizingFunctions =
@@ -17,6 +17,9 @@ const guardDrop = /^core::ptr::drop_in_place(?:::)?<(?:\w+::)*(\w*Guard)\b/;
 /** The most bytes from the start of a stub in the procedure linkage table to the end of its jump. */
 const stubBytes = 16;
 
+/** A compiler moves the unlikely part of a function to a symbol of its own. */
+const isColdPart = ({ name }: ElfSymbol): boolean => name.includes('.cold');
+
 function operationNameOf(symbol: string): string | undefined {
   const [, guard] = guardDrop.exec(demangle(symbol)) ?? [];
   if (guard !== undefined) return `dropping a ${guard}`;
@@ -24,20 +27,11 @@ function operationNameOf(symbol: string): string | undefined {
   return synchronizingFunctions.test(name) && !/Deref|::new$|::fmt$/.test(name) ? name : undefined;
 }
 
-/** Returns the program's own functions. If any has its source, those without come from a static library, such as that of the tests. */
-export function ownFunctionsOf(elf: ElfFile, index: SymbolIndex): readonly ElfSymbol[] {
-  const starts = new Set(functionEntriesOf(elf).flatMap(({ address, isDependency }) => (isDependency ? [] : address)));
-  const functions = [...starts].flatMap((address) => index.symbolAt(address) ?? []);
-  const fileOf = ({ address }: ElfSymbol): string | undefined => index.lineAt(address)?.file;
-  const withSource = functions.filter((each) => fileOf(each) !== undefined && !isInstalledSource(fileOf(each)!));
-  return withSource.length > 0 ? withSource : functions.filter((each) => fileOf(each) === undefined);
-}
-
 export class NativePlaces {
   readonly #elf: ElfFile;
   readonly #index: SymbolIndex;
   readonly #relocations: ReadonlyMap<number, number | string>;
-  readonly #own: ReadonlySet<ElfSymbol>;
+  readonly #own: OwnCode;
   /** By the address of a function, of its stub, or of a word that points to it. */
   readonly #operationNames = new Map<number, string | undefined>();
 
@@ -45,27 +39,35 @@ export class NativePlaces {
     this.#elf = elf;
     this.#index = index;
     this.#relocations = elf.relocations();
-    this.#own = new Set(ownFunctionsOf(elf, index));
+    this.#own = new OwnCode(elf, index);
   }
 
   places(): readonly PlacedInstruction[] {
-    return [...this.#own].flatMap((symbol) => {
+    return [...this.#own.functions, ...this.#own.hosts].flatMap((symbol) => {
       const instructions = instructionsOf(this.#elf, symbol.address, symbol.address + symbol.size);
       const operations = instructions.flatMap((instruction) => this.#operationOf(symbol, instruction) ?? []);
-      const entry = entryAt(symbol.address, this.#index.frameAt(symbol, symbol.address));
-      // A compiler moves the unlikely part of a function to a symbol of its own.
-      return [...(symbol.name.includes('.cold') ? [] : [entry]), ...placesAround(operations, instructions)];
+      return [...this.#entryOf(symbol, instructions), ...placesAround(operations, instructions)];
     });
+  }
+
+  /** In a library's function, the entry is the first of the program's own instructions. */
+  #entryOf(symbol: ElfSymbol, instructions: readonly Instruction[]): readonly PlacedInstruction[] {
+    if (isColdPart(symbol)) return [];
+    if (this.#own.functions.has(symbol))
+      return [entryAt(symbol.address, this.#index.outerFrameAt(symbol, symbol.address))];
+    for (const { address } of instructions) {
+      const frame = this.#own.framesAt(symbol, address).at(-1);
+      if (frame !== undefined) return [entryAt(address, frame)];
+    }
+    return [];
   }
 
   #operationOf(symbol: ElfSymbol, instruction: Instruction): Operation | undefined {
     const { address, flow, target, operand, writes, isAtomic } = instruction;
-    const operation = (name: string, synchronizes: boolean): Operation => ({
-      instruction,
-      frame: this.#index.frameAt(symbol, address),
-      name,
-      synchronizes,
-    });
+    const operation = (name: string, synchronizes: boolean): Operation | undefined => {
+      const [frame] = this.#own.framesAt(symbol, address);
+      return frame && { instruction, frame, name, synchronizes };
+    };
     if (isAtomic) return operation(atomicOperation, true);
     const used = flow === 'branch' ? undefined : (target ?? operand);
     if (used === undefined || this.#index.symbolAt(used) === symbol) return undefined;
@@ -80,8 +82,10 @@ export class NativePlaces {
     const relocated = this.#relocations.get(address);
     if (typeof relocated === 'string') return operationNameOf(relocated);
     const symbol = this.#index.symbolAt(relocated ?? address);
-    if (symbol !== undefined)
-      return symbol.isFunction && !this.#own.has(symbol) ? operationNameOf(symbol.name) : undefined;
+    if (symbol !== undefined) {
+      const isOfLibrary = symbol.isFunction && !this.#own.functions.has(symbol) && !isColdPart(symbol);
+      return isOfLibrary ? operationNameOf(symbol.name) : undefined;
+    }
     if (!this.#elf.sectionAt(address)?.name.startsWith('.plt')) return undefined;
     const jump = instructionsOf(this.#elf, address, address + stubBytes).find(({ flow }) => flow === 'jump');
     const imported = this.#relocations.get(jump?.operand ?? -1);

@@ -6,6 +6,7 @@ import { findProgram } from '../../../installed.ts';
 import { Failpoints } from '../../machine/failpoints.ts';
 import { ElfFile, withOpenFile } from '../functions/elf-file.ts';
 import { hasSupervisor, onMachines } from '../testing/machines.ts';
+import { InlineTable } from './dwarf-inlines.ts';
 import { LineTable } from './dwarf-lines.ts';
 import { instructionsOf } from './instructions.ts';
 import { placeTableAt } from './place-table.ts';
@@ -38,6 +39,18 @@ int main(void) {
   pthread_create(&thread, 0, idle, 0);
   long start = now_ms();
   for (int i = 0; i < 3; i++) step(), printf("%ld ", (now_ms() - start) / 100);
+}`;
+
+/** An optimizer inlines the locks into the lambda, and the lambda into the library's function that runs a thread. */
+const inCpp = `#include <mutex>
+#include <thread>
+int main() {
+  std::mutex first, second;
+  std::thread thread([&] {
+    std::lock_guard<std::mutex> outer(first);
+    std::lock_guard<std::mutex> inner(second);
+  });
+  thread.join();
 }`;
 
 /** One goroutine calls work. With a single processor, the others tick and collect garbage meanwhile. */
@@ -104,6 +117,32 @@ describe.runIf(hasSupervisor && process.arch === 'x64')('places in the code', ()
       );
     }
   });
+
+  test.runIf(findProgram('c++')).each(['-gdwarf-5', '-gdwarf-4'])(
+    'of inlined C++ are at its own lines, and its calls are those that addr2line gives (%s)',
+    { timeout: 60_000 },
+    (flag) => {
+      const project = built({ 'app.cc': inCpp }, `c++ -O2 -g ${flag} -pthread -o app app.cc`);
+      expect([...placeTableAt(`${project}/app`).byName.keys()]).toEqual(
+        expect.arrayContaining([6, 7].map((line) => `operator() (app.cc:${line}) before pthread_mutex_lock`)),
+      );
+      withOpenFile(`${project}/app`, (fd) => {
+        const elf = new ElfFile(fd);
+        const [lines, inlines] = [new LineTable(elf), new InlineTable(elf)];
+        const functions = elf.symbols().filter(({ name, isFunction }) => isFunction && /^main$|_M_runEv$/.test(name));
+        const addresses = functions
+          .flatMap(({ address, size }) => instructionsOf(elf, address, address + size))
+          .map(({ address }) => address);
+        const callsAt = (address) =>
+          inlines
+            .callsAt(address, lines.programAt(address))
+            .map(({ source: { file, line } }) => `${file.split('/').at(-1)}:${line}`);
+        const expected = shell(project, `addr2line -ais -e app ${addresses.map((at) => at.toString(16)).join(' ')}`);
+        const chains = expected.split(/^0x.*/m).slice(1);
+        expect(addresses.map(callsAt)).toEqual(chains.map((chain) => chain.match(/\S+:\d+/g).slice(1)));
+      });
+    },
+  );
 
   test('change no run until a stall fires, which delays one visit until it is undone', async () => {
     const project = built({ 'app.c': inC }, 'cc -g -pthread -o app app.c');

@@ -6,6 +6,7 @@ import { truncate } from '../../../../history/display.ts';
 import { demangle } from '../functions/demangle.ts';
 import type { ElfFile, ElfSymbol } from '../functions/elf-file.ts';
 import { withoutBrackets } from '../functions/rust-functions.ts';
+import { InlineTable } from './dwarf-inlines.ts';
 import { LineTable, lastIndexAtOrBelow, type SourceLine } from './dwarf-lines.ts';
 import { shownPathOf } from './operations.ts';
 
@@ -17,18 +18,31 @@ const installedSource =
 
 export const isInstalledSource = (file: string): boolean => installedSource.test(file);
 
+/** A parameter that is a function has parentheses of its own. */
+function withoutParameters(name: string): string {
+  const shorter = name.replace(/(?<!\boperator)\((?!anonymous)(?:[^()]|\(anonymous namespace\))*\)(?: const)?/g, '');
+  return shorter === name ? name : withoutParameters(shorter);
+}
+
 /** Returns a function's name without its parameters, its generic arguments, and the suffix of an optimizer's copy. */
 export function plainNameOf(symbol: string): string {
   const whole = demangle(symbol.replace(/(?<=^[^.]+)\.(?:cold|part|isra|constprop|llvm).*|@.*/, ''));
   const name = withoutBrackets(whole, /(?<=\w)(?<!operator)(?:::)?<(?!impl )/);
-  return truncate(name.replace(/\((?!anonymous)[^()]*\)(?: const)?/g, '').replace(/^void /, ''), nameLengthMax);
+  return truncate(withoutParameters(name).replace(/^void /, ''), nameLengthMax);
+}
+
+/** A function that an instruction belongs to. */
+interface Level {
+  readonly symbol: string;
+  readonly source: SourceLine | undefined;
 }
 
 export class SymbolIndex {
   /** The functions and variables, sorted by address. */
   readonly symbols: readonly ElfSymbol[];
   readonly #lines: LineTable | undefined;
-  readonly #names = new Map<ElfSymbol, string>();
+  readonly #inlines: InlineTable | undefined;
+  readonly #names = new Map<string, string>();
 
   constructor(elf: ElfFile) {
     const all = elf.sectionsNamed('.symtab').length > 0 ? elf.symbols() : elf.symbols('.dynsym');
@@ -38,6 +52,7 @@ export class SymbolIndex {
       .filter(({ isFunction, isVariable }) => isFunction || isVariable)
       .sort((a, b) => a.address - b.address || rankOf(a) - rankOf(b));
     this.#lines = orUndefined(() => new LineTable(elf), RangeError);
+    this.#inlines = orUndefined(() => new InlineTable(elf), RangeError);
   }
 
   symbolAt(address: number): ElfSymbol | undefined {
@@ -46,16 +61,44 @@ export class SymbolIndex {
     return symbol !== undefined && address < symbol.address + symbol.size ? symbol : undefined;
   }
 
-  nameOf(symbol: ElfSymbol): string {
-    return getOrInsert(this.#names, symbol, () => plainNameOf(symbol.name));
+  nameOf({ name }: Pick<ElfSymbol, 'name'>): string {
+    return getOrInsert(this.#names, name, () => plainNameOf(name));
   }
 
-  lineAt(address: number): SourceLine | undefined {
-    return this.#lines?.lineAt(address);
+  /** Returns the file that defines a function. Its first instruction may come from another. */
+  fileOf(symbol: ElfSymbol): string | undefined {
+    return this.#levelsAt(symbol, symbol.address).at(-1)!.source?.file;
   }
 
-  frameAt(symbol: ElfSymbol, address: number): SourceFrame {
-    const source = this.lineAt(address);
-    return { function: this.nameOf(symbol), ...(source && { file: shownPathOf(source.file), line: source.line }) };
+  /** Returns the functions that have any code from these files. */
+  functionsWithCodeFrom(files: ReadonlySet<string | undefined>): ReadonlySet<ElfSymbol> {
+    const addresses = [...(this.#lines?.addressesFrom(files) ?? [])];
+    return new Set(addresses.flatMap((address) => this.symbolAt(address) ?? []));
+  }
+
+  /** Returns the frame of the function itself, without those that were inlined into it. */
+  outerFrameAt(symbol: ElfSymbol, address: number): SourceFrame {
+    return this.#frameOf(this.#levelsAt(symbol, address).at(-1)!);
+  }
+
+  /** Returns the frames of an instruction that are not in installed source, the innermost first. */
+  projectFramesAt(symbol: ElfSymbol, address: number): readonly SourceFrame[] {
+    const levels = this.#levelsAt(symbol, address);
+    return levels.flatMap((level) =>
+      level.source && !isInstalledSource(level.source.file) ? this.#frameOf(level) : [],
+    );
+  }
+
+  /** Each inlined function is at the line of the call to the previous one. */
+  #levelsAt({ name }: ElfSymbol, address: number): readonly Level[] {
+    const program = this.#lines?.programAt(address);
+    const calls = (program && this.#inlines?.callsAt(address, program)) ?? [];
+    const sources = [this.#lines?.lineAt(address), ...calls.map(({ source }) => source)];
+    return sources.map((source, index) => ({ symbol: calls[index]?.callee ?? name, source }));
+  }
+
+  #frameOf({ symbol, source }: Level): SourceFrame {
+    const name = this.nameOf({ name: symbol });
+    return { function: name, ...(source && { file: shownPathOf(source.file), line: source.line }) };
   }
 }

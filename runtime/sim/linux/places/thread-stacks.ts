@@ -8,7 +8,7 @@ import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { ElfFile, withOpenFile, wordAt } from '../functions/elf-file.ts';
 import { callNames } from '../supervisor.ts';
 import { CallFrames, type FrameRegisters } from './call-frames.ts';
-import { ownFunctionsOf } from './native-places.ts';
+import { OwnCode } from './own-code.ts';
 import { SymbolIndex } from './symbol-index.ts';
 
 /** The fields of `stack_header` in ../supervisor/thread-info.c. */
@@ -27,7 +27,7 @@ interface MappedFile {
   readonly elf: ElfFile;
   readonly index: SymbolIndex;
   readonly callFrames: CallFrames;
-  readonly ownStarts: ReadonlySet<number>;
+  readonly own: OwnCode | undefined;
 }
 
 interface UnwoundFrame {
@@ -60,8 +60,7 @@ const readMappedFile = (path: string): MappedFile | undefined =>
     withOpenFile(path, (fd) => {
       const elf = new ElfFile(fd);
       const index = new SymbolIndex(elf);
-      const own = orUndefined(() => ownFunctionsOf(elf, index)) ?? [];
-      return { elf, index, callFrames: new CallFrames(elf), ownStarts: new Set(own.map(({ address }) => address)) };
+      return { elf, index, callFrames: new CallFrames(elf), own: orUndefined(() => new OwnCode(elf, index)) };
     }),
   );
 
@@ -82,8 +81,10 @@ function unwind(
     const address = file?.elf.addressOfOffset(pointer - mapping!.start + mapping!.fileOffset);
     if (file === undefined || address === undefined) break;
     const symbol = file.index.symbolAt(address);
-    const frame = symbol ? file.index.frameAt(symbol, address) : { function: basename(mapping!.path) };
-    frames.push({ frame, isOwn: symbol !== undefined && file.ownStarts.has(symbol.address) });
+    const own = (symbol && file.own?.framesAt(symbol, address)) ?? [];
+    frames.push(...own.map((frame) => ({ frame, isOwn: true })));
+    if (own.length === 0)
+      frames.push({ frame: { function: symbol ? file.index.nameOf(symbol) : basename(mapping!.path) }, isOwn: false });
     registers = file.callFrames.callerOf(address, registers, stackWordAt);
   }
   return frames;

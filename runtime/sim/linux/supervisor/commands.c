@@ -46,6 +46,7 @@ static bool apply_general_command(const struct frame *frame, char *payload) {
       forwards_file_changes = payload[0];
       stall_doublings = payload[1];
       defers_counting = payload[2];
+      preempts_wakers = payload[3];
       start_spin_timer();
       return true;
     case YIELD_AT:

@@ -15,6 +15,9 @@ enum {
   SWITCH_ONE_IN = 4,
   /* A stall lasts up to this long, doubled for a random number of times below `stall_doublings`. */
   STALL_UNIT = 250 * MICROSECOND,
+  /* A preempted waker waits while the woken thread makes a few dozen calls. */
+  PREEMPTION_ONE_IN = 4,
+  PREEMPTION_MAX = 64 * MICROSECOND,
   /* The delay of a thread that keeps yielding, polling, or spinning doubles up to this many times. */
   BACKOFF_DOUBLINGS = 10,
   FREE_YIELDS = 4,
@@ -38,6 +41,7 @@ enum {
 static int64_t turn_end;
 
 SAVED int stall_one_in, stall_doublings;
+SAVED bool preempts_wakers;
 
 /* Set by a write to a log or to a shared file, to which the simulator must react before the next call. */
 bool ends_step;
@@ -103,9 +107,13 @@ static void count_clock_poll(struct thread *thread, int64_t duration) {
   leader->last_clock_poll = shared->now;
 }
 
-/* Called when a thread has woken another. A loop that reads the clock under a lock would take that again before the other runs. */
-void give_way_if_polling(struct thread *thread) {
+/*
+ * Called when a thread has woken another. A loop that reads the clock under a lock would take that again before the other runs.
+ * Linux may also give the waker's processor to the woken thread.
+ */
+void give_way_to_woken(struct thread *thread) {
   if (is_polling(thread->leader)) suspend(thread, STALLED, shared->now + POLL_BURST);
+  else if (preempts_wakers && random_below(PREEMPTION_ONE_IN) == 0) suspend(thread, STALLED, shared->now + random_below(PREEMPTION_MAX));
 }
 
 void handle_yield(struct thread *thread) {

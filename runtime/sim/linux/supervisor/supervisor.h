@@ -514,6 +514,7 @@ handler handle_getrandom;
 
 /* scheduler.c */
 extern int stall_one_in, stall_doublings;
+extern bool preempts_wakers;
 extern bool ends_step;
 void run_until(int64_t horizon);
 void end_step_soon(void);
@@ -521,7 +522,7 @@ void suspend(struct thread *thread, enum wait_kind wait, int64_t wakes_at);
 void wake(struct thread *thread);
 bool was_just_polled_in_vain(const struct thread *thread);
 handler handle_yield, proceed;
-void give_way_if_polling(struct thread *thread);
+void give_way_to_woken(struct thread *thread);
 void count_idle_call(struct thread *thread);
 
 /* sendfile.c */

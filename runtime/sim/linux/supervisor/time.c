@@ -177,7 +177,7 @@ static void wake_futex(struct thread *thread, bool wakes_all) {
     wake(waiter);
   }
   finish_call(thread, count < wanted ? count : wanted);
-  if (count > 0) give_way_if_polling(thread);
+  if (count > 0) give_way_to_woken(thread);
 }
 
 static void requeue_if_unchanged(struct thread *thread) {
