@@ -101,11 +101,11 @@ function sqlLinesOf(kind: string, { migration, seed, language, usesRedis }: Proj
 
   const fields = [`kind: '${kind}'`];
   if (schemas.length > 0) fields.push(`schema: ${schemas.length === 1 ? quoted(schemas[0]!) : listOf(schemas)}`);
-  if (commands.length === 0) return [`db: { ${fields.join(', ')} },`];
-  fields.push(
-    `migrate: ${listOf(asOneCommand(commands, language))}`,
-    `migrateEnvironment: ${usesRedis ? '(db, urls) => environmentOf({ ...urls, db })' : '(db) => environmentOf({ db })'}`,
-  );
+  const environment = `migrateEnvironment: ${usesRedis ? '(db, urls) => environmentOf({ ...urls, db })' : '(db) => environmentOf({ db })'}`;
+  const hint =
+    schemas.length === 0 ? [`// If a command creates the tables, add migrate: [COMMAND] and ${environment}.`] : [];
+  if (commands.length === 0) return [...hint, `db: { ${fields.join(', ')} },`];
+  fields.push(`migrate: ${listOf(asOneCommand(commands, language))}`, environment);
   return ['db: {', ...fields.map((field) => `  ${field},`), '},'];
 }
 

@@ -49,6 +49,7 @@ test.each([
   ["No module named 'psycopg2'", 'Add psycopg2-binary'],
   ["No module named 'flask'", 'pip install -r requirements.txt'],
   ['SettingsError: error parsing JSON for "origins"', 'Give ORIGINS a value in JSON'],
+  ["NoSuchModuleError: Can't load plugin: sqlalchemy.dialects:postgres", "with 'postgresql:'"],
   ['Client network socket disconnected before secure TLS connection was established', 'Turn off TLS'],
   ['PDOException: could not find driver', 'php-pgsql'],
 ])('has one edit for: %s', (message, edit) => {

@@ -54,6 +54,11 @@ const remedies: readonly Remedy[] = [
     /No module named '(psycopg2?|asyncpg|MySQLdb|pymysql)'/,
     ([, module]) => `Add ${pythonDrivers[module!] ?? module} to the project's dependencies, and install it.`,
   ],
+  [
+    /Can't load plugin: sqlalchemy\.dialects:postgres$/m,
+    () =>
+      "Replace 'postgres:' with 'postgresql:' in the URL, because SQLAlchemy requires that. For a migration, use migrateEnvironment.",
+  ],
   [/could not find driver/, () => "Install PHP's PDO extension for the database, such as php-pgsql or php-mysql."],
   [
     /error parsing (?:JSON for|value for field) "(\w+)"/,
