@@ -2,7 +2,7 @@
  * The breakpoints of one machine, which serve function coverage, a census of the places that its programs reach, and stalls.
  *
  * Fault model: a stall suspends one thread, or in Go one goroutine, before an instruction of the program's own code. An operating system
- * or Go's scheduler may do the same at any time. Shared libraries, dependencies, and generated code have no places. Nothing here changes a
+ * or Go's scheduler may do the same at any time. Shared libraries, dependencies, and the compiler's wrappers have no places. Nothing here changes a
  * run until a stall fires.
  */
 import { statSync } from 'node:fs';
