@@ -4,11 +4,13 @@ import type { Stall, TestSettings, Variation } from '../../harness/suite/test-ru
 import { type Random, randomStream } from '../../harness/support/random.ts';
 import type { TestSearch } from './test-search.ts';
 
-/** Returns the reached places of the same function, the likeliest counterpart first. */
+/** Returns the reached places of the same function, the likeliest counterpart first. GCC gives all inlined lambdas one name, so their files must match. */
 function counterpartsOf(place: CodePlace, reached: readonly ReachedPlace[]): readonly ReachedPlace[] {
   const distanceOf = ({ place: other }: ReachedPlace): number =>
     Math.abs((other.line ?? 0) - (place.line ?? 0)) + (other.position === place.position ? 0 : 1_000_000);
-  return reached.filter((each) => each.place.function === place.function).sort((a, b) => distanceOf(a) - distanceOf(b));
+  const isSameFunction = ({ place: other }: ReachedPlace): boolean =>
+    other.function === place.function && (place.function !== 'operator()' || other.file === place.file);
+  return reached.filter(isSameFunction).sort((a, b) => distanceOf(a) - distanceOf(b));
 }
 
 /** A third of the runs have the stored stalls, a third have others in the same functions, and the rest are those of any search. */

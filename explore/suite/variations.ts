@@ -17,7 +17,7 @@ import type { Random } from '../../harness/support/random.ts';
 /** Long enough for the other threads to get far ahead, and for a few exchanges on loopback. */
 export const orderStallMs = shortestTimerMs / 2;
 
-/** A stall that must end before another one, which has begun earlier. */
+/** The shortest duration of a stall. Such a stall can begin and end during one of `orderStallMs`. */
 export const shortestStallMs = orderStallMs / 4;
 
 /** The longest delays, unless the limit of a run is lower. */
@@ -26,7 +26,7 @@ const delaysMsMax = { threadsMs: 8, loopbackMs: 2, diskMs: 8 };
 /** A run has up to this many stalls, or one for each so many places of a large test. */
 const stallsPerRun = { usual: 6, placesPerStall: 24, max: 48 };
 
-const addedStallsMax = 3;
+const addedStallsMax = 4;
 
 export const plainVariation = (seed: number): Variation => ({ seed, stalls: [], delays: {} });
 
@@ -70,11 +70,12 @@ export class VariationPlanner {
     const seed = random.below(2 ** 31);
     const hasPlaces = this.#reached.size > 0;
     if (random.chance(1, hasPlaces ? 10 : 3)) return plainVariation(seed);
+    const first = hasPlaces ? [this.#nextPlace()] : [];
+    const following = first[0] && this.#following(first[0], seed);
+    if (following !== undefined) return following;
     const { usual, placesPerStall, max } = stallsPerRun;
     const countMax = Math.min(max, Math.max(usual, Math.floor(this.#reached.size / placesPerStall)));
-    const places = hasPlaces ? Array.from({ length: random.between(1, countMax) }, () => this.#nextPlace()) : [];
-    const lead = places[0] && this.#leads.get(placeNameOf(places[0].place));
-    if (lead !== undefined && random.chance(2, 3)) return this.#following(lead, places, seed);
+    const places = [...first, ...this.#nextPlaces(hasPlaces ? random.below(countMax) : 0)];
     const delays = !hasPlaces || random.chance(1, 6) ? this.#chooseDelays() : {};
     return { seed, stalls: this.stallsAt(places), delays };
   }
@@ -93,13 +94,24 @@ export class VariationPlanner {
     });
   }
 
-  /** Adds short stalls to a run. Its own stalls may have mattered only with its seed, so half of the results keep that. */
-  #following(lead: Variation, places: readonly ReachedPlace[], otherSeed: number): Variation {
-    const room = Math.floor(Math.max(0, this.#delayMsMax - stalledMsOf(lead.stalls)) / shortestStallMs);
-    const added = places
-      .slice(0, Math.min(room, addedStallsMax))
-      .map((reached): Stall => ({ place: reached.place, ...this.#chooseVisits(reached, 1), timeMs: shortestStallMs }));
-    return { ...lead, seed: this.#random.pick([lead.seed, otherSeed]), stalls: [...lead.stalls, ...added] };
+  /**
+   * Usually returns the run that has led to a place, with short stalls there and at a few other places. That run's own stalls may have
+   * mattered only with its seed, so half of the results keep that.
+   */
+  #following(first: ReachedPlace, otherSeed: number): Variation | undefined {
+    const random = this.#random;
+    const lead = this.#leads.get(placeNameOf(first.place));
+    if (lead === undefined || random.chance(1, 3)) return undefined;
+    const room = Math.floor((this.#delayMsMax - stalledMsOf(lead.stalls)) / shortestStallMs);
+    if (room < 1) return undefined;
+    const added = [first, ...this.#nextPlaces(random.below(Math.min(room, addedStallsMax)))].map(
+      (reached): Stall => ({ place: reached.place, ...this.#chooseVisits(reached, 1), timeMs: shortestStallMs }),
+    );
+    return { ...lead, seed: random.pick([lead.seed, otherSeed]), stalls: [...lead.stalls, ...added] };
+  }
+
+  #nextPlaces(count: number): readonly ReachedPlace[] {
+    return Array.from({ length: count }, () => this.#nextPlace());
   }
 
   /** Synchronization is likelier to matter than the entry of a function, so it gets two turns. */

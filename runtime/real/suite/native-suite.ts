@@ -95,7 +95,7 @@ export class NativeSuite {
     if (recorded.length === 0 && ended.exitCode !== commandNotFound && !callsTestTool.test(command))
       return [shellProgramOf(command)];
     if (recorded.length === 0) {
-      const advice = 'If it lacks a dependency, download that first, because it runs without a network.';
+      const advice = 'The command runs without a network, so download any missing dependency first.';
       throw SpecError.invalidValue(
         ended.exitCode === 0
           ? `${command} started no test program that ftest could see, which can happen if it sets GOFLAGS or -exec. Its output ends with:${quoted(ended)}`

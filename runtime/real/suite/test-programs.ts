@@ -82,7 +82,9 @@ export function testProgramsOf(recorded: readonly RecordedProgram[]): readonly T
 
 /** A wildcard in an option's value, as in `--gtest_filter=Locks.*`, matches no file, so a shell would leave it unchanged. */
 function needsShell(command: string): boolean {
-  const unquoted = command.replace(/'[^']*'|"[^"$`\\]*"/g, '');
+  const unquoted = command.replace(/'[^']*'|"(?:[^"\\]|\\.)*"|\\./g, (quoted) =>
+    /^".*[$`]/s.test(quoted) ? quoted : '',
+  );
   return /[$`|&;<>()~\n]/.test(unquoted) || /[*?]/.test(unquoted.replace(/\s-[\w.-]+=\S*/g, ''));
 }
 

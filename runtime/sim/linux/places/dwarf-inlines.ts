@@ -20,14 +20,20 @@ interface Span {
   outer?: Span | undefined;
 }
 
-const inlinedSubroutineTag = 0x1d;
+const tags = { inlinedCall: 0x1d, function: 0x2e };
 
 /** A function's name is usually two references away. This limit ends a cycle in damaged data. */
 const referencesMax = 8;
 
+/** A linker moves a function that it has discarded to address 0, where its inlined calls may overlap other code. */
+const isDiscarded = (unit: DwarfUnit, entry: Entry): boolean =>
+  entry.tag === tags.function &&
+  (entry.lowAddress ?? entry.ranges) !== undefined &&
+  unit.rangesOf(entry).some(([start]) => start === 0);
+
 /** Returns the spans in the order of their starts. The sort is stable, so each follows those that contain it. */
 function spansOf(unit: DwarfUnit): readonly Span[] {
-  const spans = [...unit.entriesWith(inlinedSubroutineTag)]
+  const spans = [...unit.entriesWith(tags.inlinedCall, (entry) => isDiscarded(unit, entry))]
     .flatMap((entry) => unit.rangesOf(entry).map(([start, end]): Span => ({ start, end, entry })))
     .filter(({ start, end }) => start < end)
     .sort((a, b) => a.start - b.start);
@@ -57,11 +63,17 @@ export class InlineTable {
     }
   }
 
+  /** Returns the compiler's working folder for the line program at an offset. */
+  folderOf(programOffset: number): string | undefined {
+    const unit = this.#unitsByProgram.get(programOffset);
+    return unit?.root.folder && unit.textOf(unit.root.folder);
+  }
+
   /** Returns the calls whose code has the address, the innermost first. A unit that cannot be read has none. */
   callsAt(address: number, { offset, files }: LineProgram): readonly InlinedCall[] {
     const unit = this.#unitsByProgram.get(offset);
     if (unit === undefined) return [];
-    const spans = getOrInsert(this.#spans, unit, () => orUndefined(() => spansOf(unit), RangeError) ?? []);
+    const spans = this.#spansOf(unit);
     const latest = spans[lastIndexAtOrBelow(spans.length, (index) => spans[index]!.start, address)];
     const calls: InlinedCall[] = [];
     for (let span = innermostAt(latest, address); span !== undefined; span = innermostAt(span.outer, address)) {
@@ -71,6 +83,18 @@ export class InlineTable {
       calls.push({ callee, source: file === undefined || line === 0 ? undefined : { file, line } });
     }
     return calls;
+  }
+
+  /** Returns the addresses of the calls that are in a wanted file. */
+  addressesOfCallsIn({ offset, files }: LineProgram, isWanted: (file: string) => boolean): readonly number[] {
+    const unit = this.#unitsByProgram.get(offset);
+    const wanted = files.map((file) => file !== undefined && isWanted(file));
+    if (unit === undefined || !wanted.includes(true)) return [];
+    return this.#spansOf(unit).flatMap(({ start, entry }) => (wanted[numberOf(entry.callFile)] ? start : []));
+  }
+
+  #spansOf(unit: DwarfUnit): readonly Span[] {
+    return getOrInsert(this.#spans, unit, () => orUndefined(() => spansOf(unit), RangeError) ?? []);
   }
 
   #nameOf(unit: DwarfUnit, { symbol, name, origin, declaration }: Entry, references = 0): string | undefined {

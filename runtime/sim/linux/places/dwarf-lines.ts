@@ -33,6 +33,9 @@ interface Header extends LineProgram {
   readonly operandCounts: readonly number[];
 }
 
+/** Returns the compiler's working folder for the program at an offset. Before version 5, that is not in this section. */
+type FolderOf = (programOffset: number) => string | undefined;
+
 const opcodes = { extended: 0, copy: 1, advancePc: 2, advanceLine: 3, setFile: 4, constAddPc: 8, fixedAdvancePc: 9 };
 const extendedOpcodes = { endSequence: 1, setAddress: 2 };
 const contentTypes = { path: 1, folder: 2 };
@@ -55,9 +58,11 @@ export class LineTable {
   /** Sorted by address. */
   readonly #sequences: Sequence[] = [];
   readonly #stringsOf: (section: string) => Buffer;
+  readonly #folderOf: FolderOf;
 
   /** Throws a RangeError if the section is damaged. */
-  constructor(elf: ElfFile) {
+  constructor(elf: ElfFile, folderOf: FolderOf = () => undefined) {
+    this.#folderOf = folderOf;
     const strings = new Map<string, Buffer>();
     this.#stringsOf = (section) => getOrInsert(strings, section, () => elf.debugBytesOf(section));
     const cursor = new DwarfCursor(elf.debugBytesOf('.debug_line'));
@@ -80,14 +85,20 @@ export class LineTable {
     return file === undefined || line === 0 ? undefined : { file, line };
   }
 
+  get programs(): readonly LineProgram[] {
+    return [...new Set(this.#sequences.map(({ program }) => program))];
+  }
+
   programAt(address: number): LineProgram | undefined {
     return this.#sequenceAt(address)?.program;
   }
 
-  /** Yields the start of each stretch of code that comes from one of these files. */
-  *addressesFrom(wanted: ReadonlySet<string | undefined>): Generator<number> {
+  /** Yields the start of each stretch of code that comes from a wanted file. */
+  *addressesFrom(isWanted: (file: string) => boolean): Generator<number> {
+    const decisions = new Map<string, boolean>();
     for (const { addresses, files } of this.#sequences)
-      for (let row = 0; row < files.length - 1; row++) if (wanted.has(files[row])) yield addresses[row]!;
+      for (const [row, file] of files.slice(0, -1).entries())
+        if (file !== undefined && getOrInsert(decisions, file, () => isWanted(file))) yield addresses[row]!;
   }
 
   #sequenceAt(address: number): Sequence | undefined {
@@ -105,7 +116,7 @@ export class LineTable {
     cursor.skip(version >= 4 ? 2 : 1);
     const [lineBase, lineRange, opcodeBase] = [cursor.signed(1), cursor.unsigned(1), cursor.unsigned(1)];
     const operandCounts = Array.from({ length: opcodeBase - 1 }, () => cursor.unsigned(1));
-    const files = version >= 5 ? this.#readFiles(cursor) : readOldFiles(cursor);
+    const files = version >= 5 ? this.#readFiles(cursor) : readOldFiles(cursor, this.#folderOf(offset));
     cursor.at = programStart;
     return { offset, instructionBytes, lineBase, lineRange, operandCounts, files };
   }
@@ -170,13 +181,13 @@ export class LineTable {
   }
 }
 
-/** Before version 5, both lists count from 1, and the compiler's working folder is not in this section. */
-function readOldFiles(cursor: DwarfCursor): readonly (string | undefined)[] {
+/** Before version 5, both lists count from 1. */
+function readOldFiles(cursor: DwarfCursor, workingFolder: string | undefined): readonly (string | undefined)[] {
   const folders = [''];
   for (let folder = cursor.text(); folder !== ''; folder = cursor.text()) folders.push(folder);
   const files: (string | undefined)[] = [undefined];
   for (let name = cursor.text(); name !== ''; name = cursor.text()) {
-    files.push(pathIn(folders[cursor.varying()], name));
+    files.push(pathIn(workingFolder, pathIn(folders[cursor.varying()], name)));
     cursor.varying();
     cursor.varying();
   }

@@ -8,6 +8,7 @@ const attributeNames = {
   16: 'lineProgram',
   17: 'lowAddress',
   18: 'highAddress',
+  27: 'folder',
   49: 'origin',
   71: 'declaration',
   85: 'ranges',
@@ -23,12 +24,13 @@ const attributeNames = {
 type AttributeName = (typeof attributeNames)[keyof typeof attributeNames];
 
 /** Has only the attributes that ftest uses. */
-export type Entry = { readonly tag: number } & Partial<Record<AttributeName, FormValue>>;
+export type Entry = { readonly tag: number; readonly hasChildren: boolean } & Partial<Record<AttributeName, FormValue>>;
 
 export type AddressRange = readonly [start: number, end: number];
 
 interface Abbreviation {
   readonly tag: number;
+  readonly hasChildren: boolean;
   readonly attributes: readonly {
     readonly name: AttributeName | undefined;
     readonly form: number;
@@ -52,13 +54,13 @@ function readAbbreviations(cursor: DwarfCursor): ReadonlyMap<number, Abbreviatio
   for (let code = cursor.varying(); code !== 0; code = cursor.varying()) {
     const tag = cursor.varying();
     const attributes: Abbreviation['attributes'][number][] = [];
-    cursor.skip(1);
+    const hasChildren = cursor.unsigned(1) !== 0;
     for (let id = cursor.varying(), form = cursor.varying(); id !== 0; id = cursor.varying(), form = cursor.varying()) {
       const constant: FormValue | undefined =
         form === implicitConstantForm ? { kind: 'constant', stored: cursor.signedVarying() } : undefined;
       attributes.push({ name: attributeNames[id as keyof typeof attributeNames], form, constant });
     }
-    all.set(code, { tag, attributes });
+    all.set(code, { tag, hasChildren, attributes });
   }
   return all;
 }
@@ -106,11 +108,13 @@ export class DwarfUnit {
     return this.#read(new DwarfCursor(this.#sections.info, offset));
   }
 
-  /** Yields the entries with a tag, each before those that it contains. */
-  *entriesWith(tag: number): Generator<Entry> {
+  /** Yields the entries with a tag, each before those that it contains. It leaves out the contents of the entries that `isExcluded` matches. */
+  *entriesWith(tag: number, isExcluded: (entry: Entry) => boolean): Generator<Entry> {
+    let excludedDepth = 0;
     for (const cursor = new DwarfCursor(this.#sections.info, this.#rootAt); cursor.at < this.end; ) {
       const entry = this.#read(cursor);
-      if (entry.tag === tag) yield entry;
+      if (excludedDepth > 0 || isExcluded(entry)) excludedDepth += entry.tag === 0 ? -1 : Number(entry.hasChildren);
+      else if (entry.tag === tag) yield entry;
     }
   }
 
@@ -131,11 +135,11 @@ export class DwarfUnit {
   /** The end of a list of children has the tag 0. */
   #read(cursor: DwarfCursor): Entry {
     const code = cursor.varying();
-    if (code === 0) return { tag: 0 };
+    if (code === 0) return { tag: 0, hasChildren: false };
     this.#abbreviations ??= readAbbreviations(new DwarfCursor(this.#sections.abbrev, this.#abbreviationsAt));
     const abbreviation = this.#abbreviations.get(code);
     if (abbreviation === undefined) throw new RangeError(`unknown DWARF abbreviation ${code}`);
-    const entry: Entry = { tag: abbreviation.tag };
+    const entry: Entry = { tag: abbreviation.tag, hasChildren: abbreviation.hasChildren };
     for (const { name, form, constant } of abbreviation.attributes) {
       const value = constant ?? readForm(cursor, form);
       if (name !== undefined) entry[name] = value;

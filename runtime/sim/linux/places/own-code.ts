@@ -19,7 +19,10 @@ export class OwnCode {
     const candidates = all.map((symbol) => ({ symbol, file: index.fileOf(symbol) }));
     const withSource = candidates.filter(({ file }) => file !== undefined && !isInstalledSource(file));
     const own = withSource.length > 0 ? withSource : candidates.filter(({ file }) => file === undefined);
-    const withOwnLines = index.functionsWithCodeFrom(new Set(withSource.map(({ file }) => file)));
+    const ownFiles = new Set(withSource.map(({ file }) => file));
+    // An optimizer may leave no function of a file.
+    const isInProject = (file: string): boolean => file.startsWith(`${process.cwd()}/`) && !isInstalledSource(file);
+    const withOwnLines = index.functionsWithCodeFrom((file) => ownFiles.has(file) || isInProject(file));
     this.functions = new Set(own.map(({ symbol }) => symbol));
     this.hosts = new Set([...withOwnLines].filter((symbol) => symbol.isFunction && !this.functions.has(symbol)));
     this.#index = index;
@@ -28,7 +31,7 @@ export class OwnCode {
   /** Returns the program's own frames at an instruction of a function, the innermost first. */
   framesAt(symbol: ElfSymbol, address: number): readonly SourceFrame[] {
     const isOwn = this.functions.has(symbol);
-    const frames = isOwn || this.hosts.has(symbol) ? this.#index.projectFramesAt(symbol, address) : [];
+    const frames = isOwn || this.hosts.has(symbol) ? this.#index.projectFramesAt(symbol, address, !isOwn) : [];
     return isOwn && frames.length === 0 ? [this.#index.outerFrameAt(symbol, address)] : frames;
   }
 }

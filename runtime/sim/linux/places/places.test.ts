@@ -144,6 +144,36 @@ describe.runIf(hasSupervisor && process.arch === 'x64')('places in the code', ()
     },
   );
 
+  test.runIf(findProgram('rustc'))(
+    'of optimized Rust are in its inlined functions, and not in a dependency with the same file name',
+    { timeout: 60_000 },
+    () => {
+      const counter = (name) => `use std::sync::atomic::*;
+        pub static TOTAL: AtomicU32 = AtomicU32::new(0);
+        #[inline(${name === 'own' ? 'always' : 'never'})] pub fn ${name}() { TOTAL.fetch_add(1, Ordering::SeqCst); }`;
+      const dependency = '.cargo/registry/src/index/counter-1.0.0';
+      const main = 'fn main() { std::thread::spawn(own).join().unwrap(); counter::foreign() }';
+      const project = built(
+        { [`${dependency}/src/lib.rs`]: counter('foreign'), 'src/lib.rs': `${counter('own')}\n${main}` },
+        `(cd ${dependency} && rustc -g --crate-type lib --crate-name counter src/lib.rs) &&
+          rustc -g -O --crate-name app --edition 2021 --extern counter=${dependency}/libcounter.rlib src/lib.rs`,
+      );
+      const names = [...placeTableAt(`${project}/app`).byName.keys()];
+      expect(names).toContain('app::own (lib.rs:3) before an atomic instruction');
+      expect(names.filter((name) => !name.startsWith('app::'))).toEqual([]);
+    },
+  );
+
+  test.runIf(findProgram('ld.gold'))('are not named after the calls of a discarded function', () => {
+    const discarded = `static inline __attribute__((always_inline)) void stale(void) { ${'puts("x");'.repeat(1000)} }
+      void unused(void) { stale(); }`;
+    const flags = '-O1 -g -pthread -fuse-ld=gold -ffunction-sections -Wl,--gc-sections';
+    const { byName } = placeTableAt(`${built({ 'app.c': `${inC}\n${discarded}` }, `cc ${flags} -o app app.c`)}/app`);
+    expect(new Set([...byName.values()].map(({ place }) => place.function))).toEqual(
+      new Set(['idle', 'main', 'now_ms', 'step']),
+    );
+  });
+
   test('change no run until a stall fires, which delays one visit until it is undone', async () => {
     const project = built({ 'app.c': inC }, 'cc -g -pthread -o app app.c');
     const plain = await run(project);

@@ -51,8 +51,8 @@ export class SymbolIndex {
     this.symbols = all
       .filter(({ isFunction, isVariable }) => isFunction || isVariable)
       .sort((a, b) => a.address - b.address || rankOf(a) - rankOf(b));
-    this.#lines = orUndefined(() => new LineTable(elf), RangeError);
     this.#inlines = orUndefined(() => new InlineTable(elf), RangeError);
+    this.#lines = orUndefined(() => new LineTable(elf, (offset) => this.#inlines?.folderOf(offset)), RangeError);
   }
 
   symbolAt(address: number): ElfSymbol | undefined {
@@ -70,9 +70,12 @@ export class SymbolIndex {
     return this.#levelsAt(symbol, symbol.address).at(-1)!.source?.file;
   }
 
-  /** Returns the functions that have any code from these files. */
-  functionsWithCodeFrom(files: ReadonlySet<string | undefined>): ReadonlySet<ElfSymbol> {
-    const addresses = [...(this.#lines?.addressesFrom(files) ?? [])];
+  /** Returns the functions that have any code from a wanted file. Code that consists only of inlined calls has no lines of its own. */
+  functionsWithCodeFrom(isWanted: (file: string) => boolean): ReadonlySet<ElfSymbol> {
+    const ofCalls = this.#lines?.programs.flatMap(
+      (program) => this.#inlines?.addressesOfCallsIn(program, isWanted) ?? [],
+    );
+    const addresses = [...(this.#lines?.addressesFrom(isWanted) ?? []), ...(ofCalls ?? [])];
     return new Set(addresses.flatMap((address) => this.symbolAt(address) ?? []));
   }
 
@@ -82,8 +85,8 @@ export class SymbolIndex {
   }
 
   /** Returns the frames of an instruction that are not in installed source, the innermost first. */
-  projectFramesAt(symbol: ElfSymbol, address: number): readonly SourceFrame[] {
-    const levels = this.#levelsAt(symbol, address);
+  projectFramesAt(symbol: ElfSymbol, address: number, areOnlyInlined: boolean): readonly SourceFrame[] {
+    const levels = this.#levelsAt(symbol, address).slice(0, areOnlyInlined ? -1 : undefined);
     return levels.flatMap((level) =>
       level.source && !isInstalledSource(level.source.file) ? this.#frameOf(level) : [],
     );
