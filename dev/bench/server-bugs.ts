@@ -175,6 +175,7 @@ export const clusterFileBugs: Readonly<Record<string, Symptoms>> = {
 
 /** The bugs that the search was developed on, besides the entries of the track record that have `tuning`. */
 export const tunedServerBugs: readonly string[] = [
+  'etcd-13766',
   'etcd-17780',
   'etcd-20271',
   'etcd-20418',
