@@ -78,7 +78,7 @@ export class Exploration {
   readonly #jobsPerRound: number;
   readonly #coveragePoints: Set<string>;
   readonly #lines = new CoveredLines();
-  readonly #planned = { jobs: 0, runs: 0, jobsOfRound: 0 };
+  readonly #planned = { jobs: 0, runs: 0, isolatedRuns: 0, jobsOfRound: 0 };
   /** The turns of the latest plan, in the order of its jobs. */
   #turns: readonly Turn[] = [];
   #progress: Progress;
@@ -140,17 +140,20 @@ export class Exploration {
       const turn = opening ? this.#scheduler.grant(opening.strategy, opening.candidate) : this.#scheduler.next();
       return { turn, job: this.#jobOf(turn) };
     });
+    if (opening === undefined)
+      for (const turn of this.#scheduler.dueIsolatedTurns()) runs.push({ turn, job: this.#jobOf(turn) });
     planned.jobsOfRound = opening === undefined || opening.isRound ? 0 : planned.jobsOfRound + 1;
     this.#turns = runs.map(({ turn }) => turn);
     return runs.map(({ job }) => job);
   }
 
-  #jobOf({ candidate }: Turn): Job {
+  #jobOf({ candidate, account }: Turn): Job {
     const { runs = 1, situation, isHeavy, takesCensus } = candidate;
     const before = this.#planned.runs;
-    const spec = candidate.withStart?.(candidate.spec, before) ?? candidate.spec;
+    const spec = candidate.withStart?.(candidate.spec, before - this.#planned.isolatedRuns) ?? candidate.spec;
     this.#planned.jobs++;
     this.#planned.runs += runs;
+    if (account.strategy.isIsolated) this.#planned.isolatedRuns += runs;
     const job = {
       spec,
       runs,
@@ -184,7 +187,9 @@ export class Exploration {
 
   #record(turn: Turn, job: Job, report: JobReport): void {
     this.#programs?.context.starts.record(job, report);
-    const entry = this.#corpus.add({ ...turn.candidate, spec: job.spec }, report);
+    const entry = turn.account.strategy.isIsolated
+      ? this.#corpus.addIsolated(job.spec, report)
+      : this.#corpus.add({ ...turn.candidate, spec: job.spec }, report);
     this.#scheduler.record(turn, entry);
     this.#recordVerdicts(job, report, entry.fired);
   }

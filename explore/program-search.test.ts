@@ -206,3 +206,29 @@ describe('episodes leave enough time', () => {
     expect(runs.filter(({ situation }) => situation === 'overlapping outages').length).toBeGreaterThanOrEqual(3);
   });
 });
+
+describe('stalls in the code', () => {
+  const census = { places: [{ place: { function: 'apply', position: 'at its entry' }, timesNs: [1e8, 2e8] }] };
+  const isCodeStall = ({ spec, takesCensus }) =>
+    takesCensus || JSON.stringify(spec.schedule ?? '').includes('code apply');
+  // Each run reaches something new, so any run that shared its results would change the later ones.
+  const change = ({ spec, takesCensus }) => ({
+    coverageFeatures: [`seed ${spec.seed}`],
+    ...(takesCensus && { census: { ...census, withoutPlaces: {} } }),
+  });
+  const [all, without] = [[], ['code-stalls']].map((without) =>
+    search(systems['frequent heartbeats'], { rounds: 20, space: { without, episodeNemeses: ['stall'] }, change }),
+  );
+
+  test('are added to a search, and change none of its other runs', () => {
+    const seeds = new Set(without.map(({ spec }) => spec.seed));
+    const specsOf = (runs) => runs.map(({ spec }) => spec);
+    expect(specsOf(all.filter(({ spec }) => seeds.has(spec.seed)))).toEqual(specsOf(without));
+    expect(without.filter(isCodeStall)).toEqual([]);
+    expect(all.filter(isCodeStall).length).toBeGreaterThan(10);
+  });
+
+  test('add less than a quarter to its work', () => {
+    expect(workOf(all)).toBeLessThan(1.25 * workOf(without));
+  });
+});

@@ -1,4 +1,4 @@
-/** Everything that the runs of a search have reached. All strategies add to it, and all may draw on it. */
+/** Everything that the runs of a search have reached. All strategies may draw on it, and all except the isolated ones add to it. */
 
 import { getOrInsert } from '../../checkers/group-by.ts';
 import type { IoSite } from '../../harness/recording/io-sites.ts';
@@ -51,6 +51,11 @@ const featuresOf = ({ name, visits }: IoSite): readonly string[] => [
   ...visits.flatMap(({ afterLog }) => (afterLog === undefined ? [] : logFeatureOf(afterLog))),
 ];
 
+const reachedBy = ({ coverageFeatures, sites = [] }: JobReport): readonly string[] => [
+  ...coverageFeatures,
+  ...sites.flatMap(featuresOf),
+];
+
 function hasFiredAt(site: string, spec: TestSpec, { sites = [] }: JobReport): boolean {
   const expected = entriesOf(spec).filter(({ trigger }) => trigger === `io:${site}`);
   return (sites.find(({ name }) => name === site)?.faults.length ?? 0) >= expected.length;
@@ -91,8 +96,8 @@ export class Corpus {
   }
 
   add({ spec, isMutable, aim }: Candidate, report: JobReport): Entry {
-    const { coverageFeatures, sites = [], opNames = [] } = report;
-    const reached = [...coverageFeatures, ...sites.flatMap(featuresOf)];
+    const { opNames = [] } = report;
+    const reached = reachedBy(report);
     const newFeatures = new Set(reached.filter((feature) => !this.features.has(feature)));
     for (const feature of newFeatures) this.features.add(feature);
     for (const feature of reached) this.#ownFeatures.add(feature);
@@ -106,6 +111,14 @@ export class Corpus {
     this.places.add(spec, report);
     this.observations.record(report);
     return { spec, report, newFeatures, fired: aim && hasFiredAt(aim.site, spec, report) ? aim : undefined };
+  }
+
+  /** Adds the run of an isolated strategy. Only its places in the code are kept, which no other strategy uses. */
+  addIsolated(spec: TestSpec, report: JobReport): Entry {
+    const unknown = reachedBy(report).filter((each) => !this.features.has(each) && !this.#ownFeatures.has(each));
+    for (const feature of unknown) this.#ownFeatures.add(feature);
+    this.places.add(spec, report);
+    return { spec, report, newFeatures: new Set(unknown), fired: undefined };
   }
 
   /** Lists a site even before it has had a fault. Requests and file operations are listed anyway. */

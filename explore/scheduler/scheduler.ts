@@ -65,10 +65,12 @@ export class Scheduler {
     });
   }
 
+  /** Returns the next turn of the strategies that are not isolated. */
   next(): Turn {
-    const idle = new Set(this.#accounts.filter(({ strategy }) => strategy.whyUnavailable !== undefined));
+    const accounts = this.#accounts.filter(({ strategy }) => !strategy.isIsolated);
+    const idle = new Set(accounts.filter(({ strategy }) => strategy.whyUnavailable !== undefined));
     for (;;) {
-      const active = this.#accounts.filter((each) => !idle.has(each));
+      const active = accounts.filter((each) => !idle.has(each));
       const account = active.reduce((first, each) => (each.virtualTime < first.virtualTime ? each : first));
       const startsAt = account.virtualTime;
       const turn = this.#takeFrom(account);
@@ -81,6 +83,19 @@ export class Scheduler {
       for (const each of idle) each.virtualTime = Math.max(each.virtualTime, this.#now);
       return turn;
     }
+  }
+
+  /** Returns the turns with which the isolated strategies catch up with the others. */
+  dueIsolatedTurns(): readonly Turn[] {
+    const turns: Turn[] = [];
+    for (const account of this.#accounts.filter(({ strategy }) => strategy.isIsolated)) {
+      while (account.virtualTime < this.#now) {
+        const turn = account.strategy.whyUnavailable === undefined ? this.#takeFrom(account) : undefined;
+        if (turn !== undefined) turns.push(turn);
+        else if (account.waiting === undefined || account.strategy.whyUnavailable) account.virtualTime = this.#now;
+      }
+    }
+    return turns;
   }
 
   /** Gives a strategy a run out of turn, free of charge. */
@@ -97,7 +112,7 @@ export class Scheduler {
     account.totals.runs += report.runs;
     account.totals.newFeatures += newFeatures.size;
     account.totals.aimedFaults += aimedFaultsOf(report);
-    const { onResult, sharesDiscoveries = onResult === undefined } = candidate;
+    const { onResult, sharesDiscoveries = onResult === undefined && !account.strategy.isIsolated } = candidate;
     onResult?.(entry);
     if (sharesDiscoveries && newFeatures.size > 0)
       for (const { strategy } of this.#accounts) strategy.onNovelRun?.(entry);

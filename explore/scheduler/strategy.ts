@@ -8,6 +8,11 @@ export interface Strategy {
   readonly weight: number;
   /** The number of ordinary runs that a strategy of weight 1 makes before this one begins. Default: 0. */
   readonly delay?: number;
+  /**
+   * Set if its runs are added to the rounds, and no other strategy learns from them. It then costs only its share of the time, because the
+   * others make the same runs with and without it.
+   */
+  readonly isIsolated?: boolean;
   /** Why it cannot make any run, as a clause for the summary. */
   readonly whyUnavailable?: string | undefined;
   /** Returns undefined if it has no run to offer until further results are known. */

@@ -109,6 +109,7 @@ interface Part {
 class EpisodeRuns implements Strategy {
   readonly name: Family['name'];
   readonly delay: number;
+  readonly isIsolated: boolean;
   readonly #family: Family;
   readonly #part: Part;
   readonly #context: ProgramContext;
@@ -121,6 +122,7 @@ class EpisodeRuns implements Strategy {
   constructor(context: ProgramContext, family: Family, part: Part) {
     this.name = family.name;
     this.delay = family.delay * (context.space.replicas?.length ? 1 : delayFactorOfApplications);
+    this.isIsolated = family.isIsolated ?? false;
     this.#family = family;
     this.#part = part;
     this.#context = context;

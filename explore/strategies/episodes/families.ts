@@ -28,6 +28,8 @@ export interface Family {
   readonly recordingInterval: number;
   /** If set, one of this many runs lists the places that it reaches in the code, which the others need. */
   readonly censusInterval?: number;
+  /** See `Strategy.isIsolated`. */
+  readonly isIsolated?: boolean;
   weightIn(context: ProgramContext): number;
   isAllowed(all: Ingredients): boolean;
   /** Draws a subset of the ingredients, and returns a function that plans an episode with it. */
@@ -116,6 +118,7 @@ const codeStalls: Family = withOutages([], 0.25, {
   singleNodePercent: 20,
   diskModelPercent: 0,
   censusInterval: 8,
+  isIsolated: true,
   isAllowed: (all) => stallsAmong(all).length > 0,
   choosePlanner(random, stage, all) {
     const mix = chooseStallMix(random, all, stage.hasLeader, stage.opNames);
