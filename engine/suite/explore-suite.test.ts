@@ -67,6 +67,8 @@ describe.runIf(hasSupervisor && process.arch === 'x64')(
           TestCorrectTimeout: passed,
           TestCorrectCollection: passed,
           TestCorrectEcho: passed,
+          TestCorrectStop: passed,
+          TestFaultyStop: flaky('delay', 'ticker.(*Reporter).run', { symptom: 'panic: send on closed channel' }),
           TestFaultyWithdrawal: flaky('order', expect.stringMatching(/^bank\.\(\*Account\)/), {
             output: mentioning('the balance is -100'),
             evidence: { without: { failures: 0 } },
@@ -82,6 +84,9 @@ describe.runIf(hasSupervisor && process.arch === 'x64')(
           'bank/bank.go:49',
           'bank/bank.go:49',
         ]);
+        const [overlap] = byName.TestFaultyStop.findings;
+        expect(overlap.variation.stalls[0].until.place.function).toBe('ticker.(*Reporter).StopWithoutWaiting');
+        expect(overlap.evidence.with.failures).toBeGreaterThanOrEqual(4);
         expect(filesOf(project)).toEqual(files);
         expect(readFileSync(join(project, path, 'index.html'), 'utf8')).toContain('bank/bank.go:49');
 

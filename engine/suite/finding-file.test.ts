@@ -14,6 +14,7 @@ const kept = {
     stalls: [
       { place, afterMs: 2.5, skip: 1, count: 2, timeMs: 0.125 },
       { place: { function: 'main', position: 'at its entry' }, skip: 0, count: 1, timeMs: 4 },
+      { place, until: { place: { ...place, line: 9 }, skip: 3 }, skip: 0, count: 1, timeMs: 8 },
     ],
     delays: { diskMs: 2 },
   },
@@ -38,6 +39,7 @@ test('a finding reads as it was written, even if Windows has saved it', () => {
 test.each([
   ['version: 1', 'version: 2', 'newer'],
   ['timeMs: 4', 'timeMs: -4', '-4'],
+  ['timeMs: 8', 'timeMs: 8\n    afterMs: 1', 'remove one'],
   ['day: 2027-01-31', 'day: soon', 'date'],
 ])('a finding with %s changed to %s is refused by its line', (before, after, word) => {
   const file = fileWith(text.replace(before, after));

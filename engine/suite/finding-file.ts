@@ -1,8 +1,9 @@
 /** The file that keeps a test's failure. It names places by function and line, so that it also applies to a later build. */
 import { Document } from 'yaml';
+import type { CodePlace } from '../../harness/recording/code-places.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import type { SuiteFinding } from '../../harness/suite/results.ts';
-import { delayKinds, type Stall, type TestId } from '../../harness/suite/test-run.ts';
+import { delayKinds, type Stall, type TestId, type Visit } from '../../harness/suite/test-run.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { readText, YamlFile, type YamlValue } from '../../harness/support/yaml-file.ts';
 import { displayText } from '../../history/display.ts';
@@ -26,7 +27,11 @@ export function formatSuiteFinding(kept: KeptFailure, headline: string): string 
     program: test.program,
     ...(test.name !== '' && { test: test.name }),
     seed: variation.seed,
-    stalls: variation.stalls.map(({ place, ...visits }) => ({ ...place, ...visits })),
+    stalls: variation.stalls.map(({ place, until, ...visits }) => ({
+      ...place,
+      ...visits,
+      ...(until && { until: { ...until.place, skip: until.skip } }),
+    })),
     delays: variation.delays,
     day: new Date(dayMs).toISOString().slice(0, 10),
     ...otherSettings,
@@ -47,12 +52,26 @@ function readMs(value: YamlValue): number {
   return ms >= 0 && ms <= hourMs ? ms : value.refuse(`expected milliseconds from 0 to ${hourMs}, got ${value.word()}`);
 }
 
-function readStall(value: YamlValue): Stall {
-  const fields = value.fields(['function', 'file', 'line', 'position', 'afterMs', 'skip', 'count', 'timeMs']);
+const placeFields = ['function', 'file', 'line', 'position'] as const;
+
+function readPlace(fields: Readonly<Record<(typeof placeFields)[number], YamlValue>>): CodePlace {
   const source = !fields.file.isAbsent && { file: fields.file.text(), line: fields.line.count() };
+  return { function: fields.function.text(), ...source, position: fields.position.text() };
+}
+
+function readVisit(value: YamlValue): Visit {
+  const fields = value.fields([...placeFields, 'skip']);
+  return { place: readPlace(fields), skip: fields.skip.count() };
+}
+
+function readStall(value: YamlValue): Stall {
+  const fields = value.fields([...placeFields, 'afterMs', 'until', 'skip', 'count', 'timeMs']);
+  if (!fields.afterMs.isAbsent && !fields.until.isAbsent)
+    fields.until.refuse('afterMs and until both say when the stall begins: remove one');
   return {
-    place: { function: fields.function.text(), ...source, position: fields.position.text() },
+    place: readPlace(fields),
     ...(!fields.afterMs.isAbsent && { afterMs: readMs(fields.afterMs) }),
+    ...(!fields.until.isAbsent && { until: readVisit(fields.until) }),
     skip: fields.skip.count(),
     count: fields.count.count(),
     timeMs: readMs(fields.timeMs),

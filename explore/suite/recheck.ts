@@ -1,6 +1,6 @@
 /** Looks for a stored failure in a build that may have changed, in which the lines of its stalls have probably moved. */
 import type { CodePlace, ReachedPlace } from '../../harness/recording/code-places.ts';
-import type { Stall, TestSettings, Variation } from '../../harness/suite/test-run.ts';
+import type { Stall, TestSettings, Variation, Visit } from '../../harness/suite/test-run.ts';
 import { type Random, randomStream } from '../../harness/support/random.ts';
 import type { TestSearch } from './test-search.ts';
 
@@ -19,10 +19,14 @@ function chooseAround({ stalls, delays }: Variation, { planner }: TestSearch, ra
   const seed = random.below(2 ** 31);
   if (turn % 3 === 2) return planner.next();
   if (turn % 3 === 0) {
-    const moved = stalls.map(
-      (stall, index): Stall => ({ ...stall, place: counterparts[index]![0]?.place ?? stall.place }),
-    );
-    return { seed, stalls: moved, delays };
+    const moved = <Placed extends Visit>(each: Placed): Placed => ({
+      ...each,
+      place: counterpartsOf(each.place, planner.places)[0]?.place ?? each.place,
+    });
+    const movedStalls = stalls
+      .map(moved)
+      .map((stall): Stall => ({ ...stall, ...(stall.until && { until: moved(stall.until) }) }));
+    return { seed, stalls: movedStalls, delays };
   }
   const nearby = counterparts.flatMap((places) => (places.length === 0 ? [] : random.pick(places)));
   return { seed, stalls: planner.stallsAt(nearby), delays };
@@ -42,6 +46,7 @@ export async function searchAround(
     () => chooseAround(variation, search, random, turn++),
     () => search.all.failures > 0,
   );
-  const missing = variation.stalls.filter(({ place }) => counterpartsOf(place, search.planner.places).length === 0);
+  const visits = variation.stalls.flatMap((stall) => [stall, ...(stall.until ? [stall.until] : [])]);
+  const missing = visits.filter(({ place }) => counterpartsOf(place, search.planner.places).length === 0);
   return [...new Set(missing.map(({ place }) => place.function))];
 }

@@ -14,7 +14,7 @@ import { orderStallMs, shortestStallMs } from './variations.ts';
 type Change = Partial<Pick<Variation, 'stalls' | 'delays'>>;
 
 /** Any change shifts the rest of a run, so the same seed may pass by chance. These many others are tried too. */
-const otherSeeds = { usual: 2, forOrder: 8, forEvidence: 10 };
+const otherSeeds = { usual: 2, forOverlap: 4, forOrder: 8, forEvidence: 10 };
 
 const seedsAfter = (seed: number, count: number, offset: number): readonly number[] =>
   Array.from({ length: count }, (_, index) => (seed + offset + index) % 2 ** 31);
@@ -48,6 +48,7 @@ class Shrinker {
   async #tryOnlyOrder(): Promise<void> {
     const isShort = this.#stalls.every(({ timeMs }) => timeMs <= orderStallMs);
     if (isShort && Object.keys(this.best.run.delays).length === 0) return;
+    if (this.#stalls.some(({ until }) => until !== undefined)) return;
     const stalls = this.#stalls.map((stall) => ({ ...stall, timeMs: Math.min(stall.timeMs, orderStallMs) }));
     await this.#accepts({ stalls, delays: {} }, otherSeeds.forOrder);
   }
@@ -82,9 +83,21 @@ class Shrinker {
   }
 
   async #shorten(index: number): Promise<void> {
+    if (this.#stalls[index]!.until !== undefined) return this.#shortenOverlap(index);
     const timeMs = (): number => this.#stalls[index]?.timeMs ?? 0;
     if (timeMs() <= shortestStallMs || (await this.#acceptsStall(index, { timeMs: shortestStallMs }, 0))) return;
     while (timeMs() > shortestStallMs && (await this.#acceptsStall(index, { timeMs: timeMs() / 2 })));
+  }
+
+  /** With some seed, recurring work falls into any period, however short. A shorter one therefore counts only if all seeds still fail. */
+  async #shortenOverlap(index: number): Promise<void> {
+    for (let stall = this.#stalls[index]; stall?.until && stall.timeMs > shortestStallMs; stall = this.#stalls[index]) {
+      const stalls = this.#stalls.with(index, { ...stall, timeMs: stall.timeMs / 2 });
+      const seeds = seedsAfter(this.best.run.seed, 1 + otherSeeds.forOverlap, 0);
+      const failures = await this.#failuresOf({ stalls }, seeds);
+      if (failures.length < seeds.length) return;
+      this.best = withFiredStalls(failures[0]!);
+    }
   }
 
   async #shortenDelays(): Promise<void> {
@@ -102,15 +115,22 @@ class Shrinker {
   async #accepts(change: Change, seedCount = otherSeeds.usual): Promise<boolean> {
     const { seed } = this.best.run;
     for (const seeds of [[seed], seedsAfter(seed, seedCount, 1)]) {
-      const runs = this.isOutOfTime ? [] : seeds.map((each) => ({ ...this.best.run, ...change, seed: each }));
-      const outcomes = await Promise.all(runs.map((run) => this.#perform(run)));
-      this.isOutOfTime ||= outcomes.includes(undefined);
-      const index = outcomes.findIndex((each) => each && isFailure(each) && failureKeyOf(each) === this.#key);
-      if (index === -1) continue;
-      this.best = withFiredStalls({ run: runs[index]!, outcome: outcomes[index]! });
+      const [failure] = await this.#failuresOf(change, seeds);
+      if (failure === undefined) continue;
+      this.best = withFiredStalls(failure);
       return true;
     }
     return false;
+  }
+
+  /** Makes the changed run with each seed, and returns those that fail in the same way. */
+  async #failuresOf(change: Change, seeds: readonly number[]): Promise<readonly FinishedRun[]> {
+    const runs = this.isOutOfTime ? [] : seeds.map((seed) => ({ ...this.best.run, ...change, seed }));
+    const outcomes = await Promise.all(runs.map((run) => this.#perform(run)));
+    this.isOutOfTime ||= outcomes.includes(undefined);
+    return outcomes.flatMap((outcome, index) =>
+      outcome && isFailure(outcome) && failureKeyOf(outcome) === this.#key ? { run: runs[index]!, outcome } : [],
+    );
   }
 }
 

@@ -200,3 +200,35 @@ test('a stored stall moves to the nearest place of its function, and a function 
   expect(await searchAround(search, { seed: 1, stalls, delays: {} }, { dayMs: 0 })).toEqual(['removed']);
   expect(search.all).toEqual({ runs: 2, failures: 1 });
 });
+
+test('an inlined lambda has its counterpart only in its own file', async () => {
+  const lambdaIn = (file) => ({ ...placeAt('operator()'), file });
+  const stalls = [{ place: lambdaIn('queue.cc'), skip: 0, count: 1, timeMs: 0.125 }];
+  const missingWith = (file) =>
+    searchAround(scripted(() => ({}), [lambdaIn(file)]).search, { seed: 1, stalls, delays: {} }, { dayMs: 0 });
+  expect([await missingWith('queue.cc'), await missingWith('pool.cc')]).toEqual([[], ['operator()']]);
+});
+
+test('the visit that ends a stored stall moves too, and is named if its function has gone', async () => {
+  const until = { place: placeAt('close', 10), skip: 0 };
+  const variation = { seed: 1, stalls: [{ place: placeAt('write'), until, skip: 0, count: 1, timeMs: 8 }], delays: {} };
+  const fails = ({ stalls }) => stalls[0]?.until?.place.line === 14 && failed;
+  const { search } = scripted(fails, [placeAt('write'), placeAt('close', 14)]);
+  expect([await searchAround(search, variation, { dayMs: 0 }), search.all.failures]).toEqual([[], 1]);
+  expect(await searchAround(scripted(fails, [placeAt('write')]).search, variation, { dayMs: 0 })).toEqual(['close']);
+});
+
+test('an overlap that other seeds do not confirm gives way to a long stall that they do', async () => {
+  const timesNs = { write: [0], close: [4e6] };
+  const census = { places: Object.entries(timesNs).map(([name, timesNs]) => ({ place: placeAt(name), timesNs })) };
+  const seedsOfOverlaps = [];
+  const { findings, searched } = await resultFor((run) => {
+    const isOverlap = run.stalls.some(({ until }) => until);
+    if (isOverlap) seedsOfOverlaps.push(run.seed);
+    const isLong = run.stalls.some(({ place, timeMs }) => place.function === 'close' && timeMs >= 2);
+    const fails = isOverlap ? run.seed === seedsOfOverlaps[0] : isLong;
+    return { ...(run.takesCensus && { census }), ...(fails && failed) };
+  });
+  expect(searched.map(({ seed }) => seed)).toContain(seedsOfOverlaps[0]);
+  expect(findings).toMatchObject([{ variation: { stalls: [{ place: placeAt('close'), timeMs: 2 }] } }]);
+});

@@ -57,14 +57,24 @@ export const failureKeyOf = ({ ending, reason, symptom }: TestOutcome): string =
 
 /** Returns the run with only the stalls that have fired, which repeats in the same way. */
 export function withFiredStalls({ run, outcome }: FinishedRun): FinishedRun {
-  const stalls = run.stalls.flatMap((stall, index) =>
-    outcome.hits[index]! > 0 ? { ...stall, count: outcome.hits[index]! } : [],
-  );
+  const isTimed = run.stalls.some(({ until }, index) => until !== undefined && outcome.hits[index]! > 0);
+  const stalls = run.stalls.flatMap((stall, index) => {
+    // It may have fired in the run that timed the others.
+    if (isTimed && stall.until === undefined) return stall;
+    return outcome.hits[index]! > 0 ? { ...stall, count: outcome.hits[index]! } : [];
+  });
   return { run: { ...run, stalls }, outcome: { ...outcome, hits: stalls.map(({ count }) => count) } };
 }
 
-const hasLongDelay = ({ stalls, delays }: Variation): boolean =>
-  Object.keys(delays).length > 0 || stalls.some(({ timeMs }) => timeMs > orderStallMs);
+/** Short stalls come first, because their failure cannot be a mere timeout. An overlap names both sides of a race. */
+const variationKinds = ['short', 'overlap', 'long'] as const;
+
+type VariationKind = (typeof variationKinds)[number];
+
+function kindOf({ stalls, delays }: Variation): VariationKind {
+  if (Object.keys(delays).length === 0 && stalls.every(({ timeMs }) => timeMs <= orderStallMs)) return 'short';
+  return stalls.some(({ until }) => until !== undefined) ? 'overlap' : 'long';
+}
 
 const sizeOf = ({ stalls, delays }: Variation): number => stalledMsOf(stalls) + 100 * Object.keys(delays).length;
 
@@ -91,8 +101,8 @@ export class TestSearch {
   readonly #random: Random;
   readonly #search: SearchSettings;
   readonly #perform: PerformTest;
-  /** The smallest run of each kind of failure, with short stalls and with long ones. */
-  readonly #failures = new Map<string, { short?: FinishedRun; long?: FinishedRun }>();
+  /** The smallest run of each kind of failure, for each kind of variation. */
+  readonly #failures = new Map<string, Map<VariationKind, FinishedRun>>();
   #planned = 0;
   #calls = 0;
   #censusVisits = 0;
@@ -115,10 +125,15 @@ export class TestSearch {
     return this.all.runs > this.all.failures;
   }
 
-  /** One run for each kind of failure. A failure with short stalls comes first, because it cannot be a mere timeout. */
+  /** The best run for each kind of failure, in the order of `variationKinds`. */
   get failures(): readonly FinishedRun[] {
-    const kinds = [...this.#failures.values()];
-    return [...kinds.flatMap(({ short }) => short ?? []), ...kinds.flatMap(({ short, long }) => (short ? [] : long!))];
+    const rankOf = ({ run }: FinishedRun): number => variationKinds.indexOf(kindOf(run));
+    return [...this.#failures.keys()].map((key) => this.examplesOf(key)[0]!).sort((a, b) => rankOf(a) - rankOf(b));
+  }
+
+  /** Returns the kept runs of one kind of failure, the best first. */
+  examplesOf(failureKey: string): readonly FinishedRun[] {
+    return variationKinds.flatMap((kind) => this.#failures.get(failureKey)?.get(kind) ?? []);
   }
 
   /** @param choose Returns the next variation. Default: the planner's. */
@@ -216,8 +231,8 @@ export class TestSearch {
     }
     const key = failureKeyOf(outcome);
     if (!isFailure(outcome) || (!this.#failures.has(key) && this.#failures.size === failureKindsMax)) return;
-    const smallest = getOrInsert(this.#failures, key, (): { short?: FinishedRun; long?: FinishedRun } => ({}));
-    const group = hasLongDelay(run) ? 'long' : 'short';
-    if (smallest[group] === undefined || isBetterExample(finished, smallest[group])) smallest[group] = finished;
+    const smallest = getOrInsert(this.#failures, key, () => new Map<VariationKind, FinishedRun>());
+    const earlier = smallest.get(kindOf(run));
+    if (earlier === undefined || isBetterExample(finished, earlier)) smallest.set(kindOf(run), finished);
   }
 }

@@ -1,9 +1,9 @@
 /** Decides what the runs of a test show. A test is flaky only if it has both passed and failed, and passed only if it never failed. */
 import { describeUse } from '../../harness/results/unmodelled.ts';
-import type { SuiteFinding, TestResult } from '../../harness/suite/results.ts';
+import { effectOf, isConfirmed, type SuiteFinding, type TestResult } from '../../harness/suite/results.ts';
 import type { TestOutcome } from '../../harness/suite/test-run.ts';
 import { displayMs, plural } from '../../history/display.ts';
-import type { FinishedRun, TestSearch } from './test-search.ts';
+import { type FinishedRun, failureKeyOf, type TestSearch } from './test-search.ts';
 
 /** The steps that take real time. Each resolves with undefined after an interrupt. */
 export interface Examiner {
@@ -32,6 +32,18 @@ function suspectFeaturesOf({ outcome }: FinishedRun, { harmlessFeatures }: TestS
   return [...new Set(suspects.map((use) => `it ${describeUse(use)}`))];
 }
 
+/** Long stalls may only have shifted the timing. If other seeds do not confirm them, this also shrinks the failure's other examples. */
+async function findingOf(failure: FinishedRun, search: TestSearch, examiner: Examiner): Promise<SuiteFinding> {
+  let best = await examiner.shrink(failure);
+  for (const other of search.examplesOf(failureKeyOf(failure.outcome))) {
+    if (best.needs !== 'delay' || best.evidence === undefined || isConfirmed(best)) break;
+    if (other === failure || suspectFeaturesOf(other, search).length > 0) continue;
+    const finding = await examiner.shrink(other);
+    if (effectOf(finding) > effectOf(best)) best = finding;
+  }
+  return best;
+}
+
 async function statusOfMixedRuns(search: TestSearch, examiner: Examiner): Promise<Status> {
   const genuine = search.failures.filter((failure) => suspectFeaturesOf(failure, search).length === 0);
   if (genuine.length === 0) {
@@ -40,7 +52,7 @@ async function statusOfMixedRuns(search: TestSearch, examiner: Examiner): Promis
     return { status: 'fails-only-in-simulator', reason, ...exampleOf(failure!.outcome) };
   }
   const findings: SuiteFinding[] = [];
-  for (const failure of genuine) findings.push(await examiner.shrink(failure));
+  for (const failure of genuine) findings.push(await findingOf(failure, search, examiner));
   return { status: 'flaky', findings };
 }
 

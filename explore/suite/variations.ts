@@ -1,7 +1,7 @@
 /**
  * Chooses the stalls and delays of a test's runs. Stalls are only at places that an earlier run has reached after its second thread had started,
  * and every such place gets its turn before any gets another. A place that only stalls have led to usually gets those stalls too, so an order
- * that needs several specific stalls is found one stall at a time.
+ * that needs several specific stalls is found one stall at a time. Up to a third of the runs aim at an overlap instead: see timeline.ts.
  */
 import { type CodePlace, entryPosition, placeNameOf, type ReachedPlace } from '../../harness/recording/code-places.ts';
 import {
@@ -13,6 +13,7 @@ import {
   type Variation,
 } from '../../harness/suite/test-run.ts';
 import type { Random } from '../../harness/support/random.ts';
+import { Timeline } from './timeline.ts';
 
 /** Long enough for the other threads to get far ahead, and for a few exchanges on loopback. */
 export const orderStallMs = shortestTimerMs / 2;
@@ -40,6 +41,8 @@ export class VariationPlanner {
   readonly #leads = new Map<string, Variation>();
   /** The places whose turn is still to come. */
   #deck: ReachedPlace[] = [];
+  /** That of the latest run that has passed without stalls. */
+  #timeline: Timeline | undefined;
   /** The simulated duration of the test. */
   #durationMs = 0;
 
@@ -57,6 +60,7 @@ export class VariationPlanner {
   learn(places: readonly ReachedPlace[], variation: Variation, durationMs: number | undefined): void {
     const { seed, stalls, delays } = variation;
     this.#durationMs ||= durationMs ?? 0;
+    if (isPlain(variation) && durationMs !== undefined) this.#timeline = new Timeline(seed, places);
     for (const reached of places) {
       const name = placeNameOf(reached.place);
       if (isPlain(variation)) this.#leads.delete(name);
@@ -70,6 +74,8 @@ export class VariationPlanner {
     const seed = random.below(2 ** 31);
     const hasPlaces = this.#reached.size > 0;
     if (random.chance(1, hasPlaces ? 10 : 3)) return plainVariation(seed);
+    const overlap = random.chance(1, 3) ? this.#chooseOverlap(seed) : undefined;
+    if (overlap !== undefined) return overlap;
     const first = hasPlaces ? [this.#nextPlace()] : [];
     const following = first[0] && this.#following(first[0], seed);
     if (following !== undefined) return following;
@@ -108,6 +114,17 @@ export class VariationPlanner {
       (reached): Stall => ({ place: reached.place, ...this.#chooseVisits(reached, 1), timeMs: shortestStallMs }),
     );
     return { ...lead, seed: random.pick([lead.seed, otherSeed]), stalls: [...lead.stalls, ...added] };
+  }
+
+  /** The stalled threads continue exactly at the step's visit if that stalls too, and otherwise a little later. */
+  #chooseOverlap(otherSeed: number): Variation | undefined {
+    const [random, timeline] = [this.#random, this.#timeline];
+    const stalls = timeline?.chooseOverlap(random, this.#delayMsMax - orderStallMs) ?? [];
+    const until = stalls[0]?.until;
+    if (until === undefined) return undefined;
+    const atVisit = random.chance(2, 3) ? [{ ...until, count: 1, timeMs: orderStallMs }] : [];
+    // Work that does not recur has the same distance from the step only with the timeline's seed.
+    return { seed: random.pick([timeline!.seed, otherSeed]), stalls: [...stalls, ...atVisit], delays: {} };
   }
 
   #nextPlaces(count: number): readonly ReachedPlace[] {

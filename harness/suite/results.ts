@@ -104,3 +104,10 @@ export interface ReplayedFailure extends Pick<TestOutcome, 'output' | 'threads'>
   /** Whether it had the same system calls and output as the stored run. */
   readonly isIdentical: boolean;
 }
+
+/** Returns how many more of the other seeds fail with a finding's stalls and delays than without them. */
+export const effectOf = ({ evidence }: SuiteFinding): number =>
+  evidence === undefined ? 0 : evidence.with.failures - evidence.without.failures;
+
+/** A smaller effect could be chance. */
+export const isConfirmed = (finding: SuiteFinding): boolean => effectOf(finding) >= 4;

@@ -1,5 +1,5 @@
 /** One run of a project's own test in the simulator, and its outcome, as plain data. */
-import type { CodePlace, PlaceCensus, SourceFrame } from '../recording/code-places.ts';
+import { type CodePlace, type PlaceCensus, placeNameOf, type SourceFrame } from '../recording/code-places.ts';
 import type { UnmodelledFeature } from '../results/unmodelled.ts';
 
 /** The kinds of test program whose tests ftest can list. Any other command is a single test. */
@@ -26,16 +26,25 @@ export interface TestId {
   readonly name: string;
 }
 
+/** One arrival of a thread at a place. */
+export interface Visit {
+  readonly place: CodePlace;
+  /** The number of earlier visits. */
+  readonly skip: number;
+}
+
 /** Suspends the threads that reach a place. In Go, it suspends only the goroutine. */
 export interface Stall {
   readonly place: CodePlace;
   /** The simulated time from which visits count. Default: 0. */
   readonly afterMs?: number;
+  /** The visit at which the stall ends, as a run without such stalls times it. Visits then count only during the `timeMs` before it. */
+  readonly until?: Visit;
   /** The number of visits that pass first. */
   readonly skip: number;
   /** The number of consecutive visits that stall. */
   readonly count: number;
-  /** The duration of each. */
+  /** The duration of each, or the longest one with `until`. */
   readonly timeMs: number;
 }
 
@@ -127,8 +136,17 @@ export const abortedOutcome = (reason: string): TestOutcome => ({
 export const isFailure = ({ ending }: TestOutcome): boolean =>
   ending === 'failed' || ending === 'deadlock' || ending === 'hang';
 
-export const stalledMsOf = (stalls: readonly Stall[]): number =>
-  stalls.reduce((sum, { count, timeMs }) => sum + count * timeMs, 0);
+export const visitNameOf = ({ place, skip }: Visit): string => `${placeNameOf(place)} ${skip}`;
+
+/** Returns the longest time by which the stalls can delay any thread. Those that end together count once. */
+export function stalledMsOf(stalls: readonly Stall[]): number {
+  const longest = new Map<string | number, number>();
+  for (const [index, { until, count, timeMs }] of stalls.entries()) {
+    const key = until === undefined ? index : visitNameOf(until);
+    longest.set(key, Math.max(longest.get(key) ?? 0, count * timeMs));
+  }
+  return [...longest.values()].reduce((sum, ms) => sum + ms, 0);
+}
 
 /** No sleep in the simulator is shorter, and a timeout below this would also expire on Linux. */
 export const shortestTimerMs = 1;

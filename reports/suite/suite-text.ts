@@ -2,8 +2,14 @@
 import { basename } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { groupBy } from '../../checkers/group-by.ts';
-import { describeFrame } from '../../harness/recording/code-places.ts';
-import { describeTest, type SuiteFinding, type SuiteResults, type TestResult } from '../../harness/suite/results.ts';
+import { describeFrame, placeNameOf } from '../../harness/recording/code-places.ts';
+import {
+  describeTest,
+  isConfirmed,
+  type SuiteFinding,
+  type SuiteResults,
+  type TestResult,
+} from '../../harness/suite/results.ts';
 import {
   type Delays,
   delayKinds,
@@ -43,7 +49,11 @@ export function describeRate({ runs, failures, plain }: TestResult): string {
   return `It failed in ${displayCount(failures)} of ${plural(runs, 'run')}, and in ${unvaried}`;
 }
 
-function describeStall({ place, afterMs, skip, count, timeMs }: Stall): string {
+function describeStall({ place, afterMs, until, skip, count, timeMs }: Stall): string {
+  if (until !== undefined) {
+    const other = `a thread reaches ${placeNameOf(until.place)}, at visit ${until.skip + 1}`;
+    return `${describeFrame(place)} stalls for up to ${shownMs(timeMs)} ${place.position}, until ${other}`;
+  }
   const visits = count === 1 ? `visit ${skip + 1}` : `visits ${skip + 1} to ${skip + count}`;
   const since = afterMs === undefined ? '' : ` after ${shownMs(afterMs)}`;
   return `${describeFrame(place)} stalls for ${shownMs(timeMs)} ${place.position}, at ${visits}${since}`;
@@ -62,13 +72,11 @@ function describeNeed({ needs: need }: SuiteFinding): string {
   return 'Its delays are long enough that the cause may be a tight timeout instead of a race.';
 }
 
-function describeEvidence({ evidence }: SuiteFinding): readonly string[] {
-  if (evidence === undefined) return [];
-  const { with: varied, without: plain } = evidence;
+function describeEvidence(finding: SuiteFinding): readonly string[] {
+  if (finding.evidence === undefined) return [];
+  const { with: varied, without: plain } = finding.evidence;
   const counts = `Of ${varied.runs} other seeds, ${varied.failures} fail in this way with them, and ${plain.failures} without`;
-  // A smaller difference could be chance.
-  const isSignificant = varied.failures - plain.failures >= 4;
-  return [isSignificant ? `${counts}.` : `${counts}, so they may only happen to matter with this seed.`];
+  return [isConfirmed(finding) ? `${counts}.` : `${counts}, so they may only happen to matter with this seed.`];
 }
 
 /** Returns the sentences that say how much the finding shows. */

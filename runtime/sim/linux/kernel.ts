@@ -91,6 +91,8 @@ export interface Kernels {
   randomStalls?: RandomStalls;
   /** Whether the visits of places count only once their machine has a second thread. */
   defersCounting?: boolean;
+  /** Whether a loop that polls the clock is slowed down after 5 ms instead of 200, at first only slightly. */
+  slowsPollsEarly?: boolean;
   functionTrackerOf?: (machine: Machine) => FunctionTracker | undefined;
 }
 
@@ -194,7 +196,8 @@ export class Kernel implements Channel, CallInterceptor {
     const { timing } = this.#owner;
     const { rarities, doublings, preemptsWakers = false } = this.#kernels.randomStalls ?? usualStalls;
     const settings = [timing.below(2 ** 31), timing.pick(rarities), stepLimitS] as const;
-    const flags = [this.#forwardsFileChanges, doublings + 1, this.#kernels.defersCounting ?? false, preemptsWakers];
+    const { defersCounting = false, slowsPollsEarly = false } = this.#kernels;
+    const flags = [this.#forwardsFileChanges, doublings + 1, defersCounting, preemptsWakers, slowsPollsEarly];
     this.#supervisor.send('configure', settings, Buffer.from(flags.map(Number)));
   }
 

@@ -25,6 +25,8 @@ export interface PlaceStall {
   readonly skip: number;
   readonly count: number;
   readonly stallNs: number;
+  /** The time at which it ends at the latest, and after which it no longer fires. */
+  readonly endNs?: number;
   /** Whether the visits of a program count. */
   appliesTo(program: Incarnation | undefined): boolean;
   /** Called outside the simulation, with the whole name of the place. */

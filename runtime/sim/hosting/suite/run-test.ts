@@ -17,6 +17,8 @@ import {
   type TestOutcome,
   type TestProgram,
   type TestRun,
+  type Visit,
+  visitNameOf,
   type WaitingThread,
 } from '../../../../harness/suite/test-run.ts';
 import { displayMs, plural } from '../../../../history/display.ts';
@@ -60,6 +62,12 @@ const checkNsMin = 100 * nsPerMs;
 /** The size of `struct logged_call` in the supervisor. */
 const loggedCallBytes = 4;
 
+/** A stall with `until` outlasts its visit by this much, so that the visiting thread gets there first. */
+const overlapNs = 125_000;
+
+/** The times of visits, by their names. */
+type VisitTimes = ReadonlyMap<string, number>;
+
 type Verdict = Pick<TestOutcome, 'ending' | 'reason' | 'threads'>;
 
 const toNs = (ms: number): number => Math.round(ms * nsPerMs);
@@ -93,6 +101,7 @@ class SimulatedTest {
       yieldPoints: run.yieldAt,
       randomStalls: { ...usualStalls, doublings, preemptsWakers: true },
       defersCounting: true,
+      slowsPollsEarly: true,
     });
     const machine = new Machine(world, machineName, '10.0.0.1');
     const links = world.stateOf(linksOf);
@@ -110,23 +119,41 @@ class SimulatedTest {
     };
   }
 
-  async perform(): Promise<TestOutcome> {
+  /** Runs the test until it has made these visits. The result lacks those that it never makes. */
+  async timeVisits(visits: readonly Visit[]): Promise<VisitTimes> {
+    const timesNs = new Map<string, number>();
+    const missing = new Set(visits.map(visitNameOf));
+    for (const visit of visits) {
+      const name = visitNameOf(visit);
+      const onHit = (_: string, atNs: number): void => {
+        timesNs.set(name, atNs);
+        missing.delete(name);
+      };
+      const { place, skip } = visit;
+      this.#disk.kernel.places.arm({
+        place: placeNameOf(place),
+        skip,
+        count: 1,
+        stallNs: 0,
+        appliesTo: () => true,
+        onHit,
+      });
+    }
+    this.#armStalls(new Map());
+    await Promise.race([this.#start(() => {}).exit, this.#untilLimit(() => missing.size === 0)]);
+    return timesNs;
+  }
+
+  async perform(visitTimes: VisitTimes): Promise<TestOutcome> {
     const world = this.#world;
     const { places } = this.#disk.kernel;
     if (this.#run.takesCensus) places.beginCensus(censusVisitsMax);
-    this.#armStalls();
+    this.#armStalls(visitTimes);
     const hash = createHash('sha1');
-    let exited = (_: number): void => {};
-    const exit = new Promise<number>((resolve) => (exited = resolve));
-    const running = new NativeProgram(this.#disk, {
-      ...runAs(undefined, () => this.#launch()),
-      output: (_, bytes) => {
-        hash.update(bytes);
-        this.#output.add(bytes);
-      },
-      exited,
+    const { running, exit } = this.#start((bytes) => {
+      hash.update(bytes);
+      this.#output.add(bytes);
     });
-    running.endInput();
     const code = await Promise.race([exit, this.#untilLimit()]);
     const [simulatedMs, calls] = [this.#lastCallNs / nsPerMs, this.#calls];
     const digest = hash.copy().update(this.#callHash.copy().digest()).digest('hex');
@@ -145,32 +172,50 @@ class SimulatedTest {
     };
   }
 
+  #start(onOutput: (bytes: Buffer) => void): { readonly running: NativeProgram; readonly exit: Promise<number> } {
+    let exited = (_: number): void => {};
+    const exit = new Promise<number>((resolve) => (exited = resolve));
+    const running = new NativeProgram(this.#disk, {
+      ...runAs(undefined, () => this.#launch()),
+      output: (_, bytes) => onOutput(bytes),
+      exited,
+    });
+    running.endInput();
+    return { running, exit };
+  }
+
   #after(ns: number): Promise<undefined> {
     return new Promise((resolve) => this.#world.harness.after(ns, () => resolve(undefined)));
   }
 
   /** Resolves when the run has reached one of its limits. The checks become rarer, so that an idle wait costs little. */
-  async #untilLimit(): Promise<undefined> {
+  async #untilLimit(isDone = (): boolean => false): Promise<undefined> {
     const world = this.#world;
     const limitNs = toNs(this.#run.limitMs);
-    while (world.now < limitNs && this.#calls <= this.#run.callsMax)
+    while (world.now < limitNs && this.#calls <= this.#run.callsMax && !isDone())
       await this.#after(Math.min(limitNs - world.now, Math.max(checkNsMin, Math.floor(world.now / 8))));
     return undefined;
   }
 
-  #armStalls(): void {
-    for (const [index, { place, afterMs, skip, count, timeMs }] of this.#run.stalls.entries()) {
+  /** Leaves out the stalls whose `until` has no time. */
+  #armStalls(visitTimes: VisitTimes): void {
+    for (const [index, { place, afterMs = 0, until, skip, count, timeMs }] of this.#run.stalls.entries()) {
+      const visitNs = until && visitTimes.get(visitNameOf(until));
+      if (until !== undefined && visitNs === undefined) continue;
+      const endNs = visitNs === undefined ? undefined : visitNs + overlapNs;
+      const startNs = endNs === undefined ? toNs(afterMs) : endNs - toNs(timeMs);
       const arm = (): void =>
         this.#disk.kernel.places.arm({
           place: placeNameOf(place),
           skip,
           count,
           stallNs: toNs(timeMs),
+          ...(endNs !== undefined && { endNs }),
           appliesTo: () => true,
           onHit: () => this.#hits[index]!++,
         });
-      if (afterMs === undefined) arm();
-      else this.#world.harness.after(toNs(afterMs), arm);
+      if (startNs <= 0) arm();
+      else this.#world.harness.after(startNs, arm);
     }
   }
 
@@ -235,12 +280,16 @@ class SimulatedTest {
 export async function runTest(program: TestProgram, run: TestRun): Promise<TestOutcome> {
   const output = new KeptOutput();
   let hasMachine = false;
-  try {
-    return await simulate(run.seed, async (world) => {
+  const simulateWith = <Result>(main: (test: SimulatedTest) => Promise<Result>): Promise<Result> =>
+    simulate(run.seed, async (world) => {
       const test = new SimulatedTest(world, program, run, output);
       hasMachine = true;
-      return test.perform();
+      return main(test);
     });
+  try {
+    const visits = run.stalls.flatMap(({ until }) => until ?? []);
+    const visitTimes = visits.length === 0 ? new Map() : await simulateWith((test) => test.timeVisits(visits));
+    return await simulateWith((test) => test.perform(visitTimes));
   } catch (error) {
     if (!hasMachine && !(error instanceof SupervisorFailed)) throw error;
     const { need, message } = error as Error & Partial<Escape>;

@@ -127,12 +127,15 @@ export class MachinePlaces implements BreakpointOwner, PlaceStalls {
   /** If several stalls are due at one visit, their times add up. */
   #stallAt(place: TablePlace, { programId, monotonicNs }: Visit): number | undefined {
     const program = this.#kernel.programs.get(programId);
+    const nowNs = this.#kernel.worldTimeOf(monotonicNs);
+    const remainingNsOf = ({ endNs = Number.POSITIVE_INFINITY }: PlaceStall): number => endNs - nowNs;
+    this.#armed = this.#armed.filter(({ stall }) => remainingNsOf(stall) > 0);
     const matching = this.#armed.filter(({ stall, places }) => places.has(place) && stall.appliesTo(program));
     const due = matching.filter((armed) => armed.visits++ >= armed.stall.skip);
     if (due.length === 0) return undefined;
     this.#armed = this.#armed.filter((armed) => !isExhausted(armed));
-    for (const { stall } of due) stall.onHit(place.name, this.#kernel.worldTimeOf(monotonicNs));
-    return due.reduce((sum, { stall }) => sum + stall.stallNs, 0);
+    for (const { stall } of due) stall.onHit(place.name, nowNs);
+    return due.reduce((sum, { stall }) => sum + Math.min(stall.stallNs, remainingNsOf(stall)), 0);
   }
 
   #breakpointsOf({ stall, places }: ArmedStall, table: PlaceTable): readonly Breakpoint[] {

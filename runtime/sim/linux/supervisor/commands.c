@@ -47,6 +47,7 @@ static bool apply_general_command(const struct frame *frame, char *payload) {
       stall_doublings = payload[1];
       defers_counting = payload[2];
       preempts_wakers = payload[3];
+      slows_polls_early = payload[4];
       start_spin_timer();
       return true;
     case YIELD_AT:

@@ -28,9 +28,13 @@ enum {
  * A reading of the clock takes about as much real time as virtual time, so a loop that polls the clock would keep a core busy
  * for the whole run. Once a process has spent POLLS_MIN slices in that way, its loops run only for POLL_BURST, and then stall for
  * less than the slice during which they would have kept other threads waiting.
+ *
+ * A test often waits in such a loop for a short time. With `slows_polls_early`, the bursts begin after one slice. The first BRIEF_POLLS
+ * stall for only STALL_UNIT. They have as many readings as POLLS_MIN slices, and take about as long as Go's scheduler needs for those.
  */
 enum {
   POLLS_MIN = 40,
+  BRIEF_POLLS = 8000,
   POLL_BURST = 25 * MICROSECOND,
   POLL_STALL = 4 * MILLISECOND,
   /* A process that has not polled for this long starts again at full speed. */
@@ -41,7 +45,7 @@ enum {
 static int64_t turn_end;
 
 SAVED int stall_one_in, stall_doublings;
-SAVED bool preempts_wakers;
+SAVED bool preempts_wakers, slows_polls_early;
 
 /* Set by a write to a log or to a shared file, to which the simulator must react before the next call. */
 bool ends_step;
@@ -94,7 +98,7 @@ static int64_t backoff(int64_t unit, int count) {
 }
 
 static bool is_polling(const struct thread *leader) {
-  return leader->clock_polls == POLLS_MIN && shared->now - leader->last_clock_poll <= POLL_GAP_MAX;
+  return leader->clock_polls >= (slows_polls_early ? 1 : POLLS_MIN) && shared->now - leader->last_clock_poll <= POLL_GAP_MAX;
 }
 
 /* Called when a thread has entered a call, with the time for which it has read the clock since its last stop. */
@@ -103,7 +107,7 @@ static void count_clock_poll(struct thread *thread, int64_t duration) {
   thread->polls_clock = thread->call.number == SYS_sched_yield && duration >= (is_polling(leader) ? POLL_BURST : SLICE / 2);
   if (!thread->polls_clock) return;
   if (shared->now - leader->last_clock_poll > POLL_GAP_MAX) leader->clock_polls = 0;
-  if (leader->clock_polls < POLLS_MIN) leader->clock_polls++;
+  if (leader->clock_polls < BRIEF_POLLS) leader->clock_polls++;
   leader->last_clock_poll = shared->now;
 }
 
@@ -119,8 +123,9 @@ void give_way_to_woken(struct thread *thread) {
 void handle_yield(struct thread *thread) {
   finish_call(thread, 0);
   if (thread->polls_clock && is_polling(thread->leader)) {
-    add_spin_time(POLL_STALL);
-    return suspend(thread, STALLED, shared->now + POLL_STALL);
+    int64_t stall = slows_polls_early && thread->leader->clock_polls < BRIEF_POLLS ? STALL_UNIT : POLL_STALL;
+    add_spin_time(stall);
+    return suspend(thread, STALLED, shared->now + stall);
   }
   suspend(thread, STALLED, shared->now + backoff(MICROSECOND, thread->consecutive_yields++));
 }

@@ -514,7 +514,7 @@ handler handle_getrandom;
 
 /* scheduler.c */
 extern int stall_one_in, stall_doublings;
-extern bool preempts_wakers;
+extern bool preempts_wakers, slows_polls_early;
 extern bool ends_step;
 void run_until(int64_t horizon);
 void end_step_soon(void);

@@ -1,0 +1,78 @@
+/**
+ * Aims stalls so that earlier work overlaps a rare step, as when a heartbeat is still in flight at a shutdown. A random stall seldom does
+ * that, because it must hit the last of many visits, and must end neither before the step nor after the test.
+ */
+import type { ReachedPlace } from '../../harness/recording/code-places.ts';
+import { censusVisitsMax, type Stall, type Visit } from '../../harness/suite/test-run.ts';
+import type { Random } from '../../harness/support/random.ts';
+import { nsPerMs } from '../../history/time-units.ts';
+
+/** A pause of this length separates two steps. Ordinary stalls already change the order within one. */
+const pauseMs = 0.5;
+
+/** Only the first stall of a thread fires, so more of them would favour the places that a loop reaches first. */
+const stallsPerOverlapMax = 12;
+
+interface TimedVisit extends Visit {
+  readonly timeMs: number;
+}
+
+/** The census has seen only the first visits of a hot place. */
+const isHot = ({ timesNs }: ReachedPlace): boolean => timesNs.length >= censusVisitsMax;
+
+function rareVisitsOf(reached: ReachedPlace): readonly TimedVisit[] {
+  const { place, timesNs } = reached;
+  const skips = new Set(isHot(reached) ? [0] : [0, timesNs.length - 1]);
+  return [...skips].map((skip) => ({ place, skip, timeMs: timesNs[skip]! / nsPerMs }));
+}
+
+/** Returns the rare visits, divided at each pause. */
+function stepsOf(places: readonly ReachedPlace[]): readonly (readonly TimedVisit[])[] {
+  const steps: TimedVisit[][] = [];
+  for (const visit of places.flatMap(rareVisitsOf).sort((a, b) => a.timeMs - b.timeMs)) {
+    const previous = steps.at(-1)?.at(-1);
+    if (previous !== undefined && visit.timeMs - previous.timeMs < pauseMs) steps.at(-1)!.push(visit);
+    else steps.push([visit]);
+  }
+  return steps;
+}
+
+/** Returns how long before a time the place was last visited, or undefined if it had no visit. A hot place is assumed to keep its pace. */
+function idleMsOf(reached: ReachedPlace, timeMs: number): number | undefined {
+  const timesMs = reached.timesNs.map((ns) => ns / nsPerMs);
+  if (isHot(reached) && timesMs.at(-1)! < timeMs)
+    return Math.max(pauseMs, ...timesMs.slice(1).map((ms, index) => ms - timesMs[index]!));
+  const lastMs = timesMs.findLast((ms) => ms <= timeMs - pauseMs);
+  return lastMs === undefined ? undefined : timeMs - lastMs;
+}
+
+/** The visits of one run without stalls. */
+export class Timeline {
+  readonly seed: number;
+  readonly #places: readonly ReachedPlace[];
+  readonly #steps: readonly (readonly TimedVisit[])[];
+  /** The steps whose turn is still to come. */
+  #deck: (readonly TimedVisit[])[] = [];
+
+  constructor(seed: number, places: readonly ReachedPlace[]) {
+    this.seed = seed;
+    this.#places = places;
+    // Nothing can overlap the first step.
+    this.#steps = stepsOf(places).slice(1);
+  }
+
+  /** Returns stalls that all last until one visit of the next step. Returns none if no place was visited within the limit before it. */
+  chooseOverlap(random: Random, limitMs: number): readonly Stall[] {
+    if (this.#steps.length === 0) return [];
+    if (this.#deck.length === 0) this.#deck = [...random.shuffle(this.#steps)];
+    const { timeMs: visitMs, ...until } = random.pick(this.#deck.pop()!);
+    const candidates = this.#places.flatMap((reached): Stall | [] => {
+      const idleMs = idleMsOf(reached, visitMs);
+      if (idleMs === undefined || idleMs > limitMs || reached.place === until.place) return [];
+      // The times differ a little in each run.
+      const timeMs = Math.min(limitMs, 2 ** Math.ceil(Math.log2(1.1 * idleMs)));
+      return { place: reached.place, until, skip: 0, count: 1, timeMs };
+    });
+    return random.shuffle(candidates).slice(0, random.between(1, stallsPerOverlapMax));
+  }
+}
