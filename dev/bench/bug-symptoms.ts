@@ -13,6 +13,8 @@ export interface Symptom {
   /** The names of nemeses, or of faults in a schedule. */
   readonly faults?: readonly string[];
   readonly operation?: string;
+  /** Text that an entry of the schedule contains. */
+  readonly entry?: string;
 }
 
 /** The symptom of each bug by its name, the most specific first. */
@@ -43,9 +45,10 @@ function matchesViolation({ checkers, kinds, effect, reason = '' }: Symptom, vio
   return new RegExp(reason).test(violation.reason);
 }
 
-function matchesRun({ nodes, faults, operation }: Symptom, spec: TestSpec): boolean {
+function matchesRun({ nodes, faults, operation, entry }: Symptom, spec: TestSpec): boolean {
   if (nodes && nodes !== spec.nodes) return false;
   if (faults && !faultWordsOf(spec).some((word) => faults.includes(word))) return false;
+  if (entry && !faultTextsOf(spec).some((text) => text.includes(entry))) return false;
   return operation === undefined || hasOperation(spec, operation);
 }
 

@@ -54,7 +54,7 @@ export const affectedReleases: readonly AffectedRelease[] = [
     bugs: {
       'etcd-14571': { reason: 'permission denied|invalid auth token|revision of auth store is old' },
       'etcd-14685': { checkers: wrongEtcdData, faults: crashes, operation: 'defragment' },
-      'etcd-13766': { checkers: wrongEtcdData, faults: crashes, nodes: 3 },
+      'etcd-13766': { checkers: [...wrongEtcdData, 'lease'], faults: crashes, nodes: 3, entry: 'in "code ' },
     },
   },
   {

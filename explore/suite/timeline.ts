@@ -46,7 +46,7 @@ function idleMsOf(reached: ReachedPlace, timeMs: number): number | undefined {
   return lastMs === undefined ? undefined : timeMs - lastMs;
 }
 
-/** The visits of one run without stalls. */
+/** The visits of one run that has passed. */
 export class Timeline {
   readonly seed: number;
   readonly #places: readonly ReachedPlace[];

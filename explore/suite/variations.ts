@@ -41,7 +41,7 @@ export class VariationPlanner {
   readonly #leads = new Map<string, Variation>();
   /** The places whose turn is still to come. */
   #deck: ReachedPlace[] = [];
-  /** That of the latest run that has passed without stalls. */
+  /** That of the latest run that has passed without stalls, or else of the first that has passed. */
   #timeline: Timeline | undefined;
   /** The simulated duration of the test. */
   #durationMs = 0;
@@ -60,7 +60,8 @@ export class VariationPlanner {
   learn(places: readonly ReachedPlace[], variation: Variation, durationMs: number | undefined): void {
     const { seed, stalls, delays } = variation;
     this.#durationMs ||= durationMs ?? 0;
-    if (isPlain(variation) && durationMs !== undefined) this.#timeline = new Timeline(seed, places);
+    if (durationMs !== undefined && (isPlain(variation) || this.#timeline === undefined))
+      this.#timeline = new Timeline(seed, places);
     for (const reached of places) {
       const name = placeNameOf(reached.place);
       if (isPlain(variation)) this.#leads.delete(name);
