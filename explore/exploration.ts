@@ -73,6 +73,8 @@ export class Exploration {
   readonly #earlier: SavedSearch | undefined;
   readonly #corpus = new Corpus();
   readonly #findings: Findings;
+  /** Those of the runs that are not isolated, from which the strategies may learn. */
+  readonly #sharedFindings: Findings;
   readonly #portfolio: Portfolio;
   readonly #scheduler: Scheduler;
   readonly #jobsPerRound: number;
@@ -88,8 +90,10 @@ export class Exploration {
    * @param earlier the search to continue, whose objects this one takes over
    */
   constructor(space: SearchSpace | RealSpace, seed: number, breadth = 1, earlier?: SavedSearch) {
-    this.#findings = new Findings(!('test' in space) && usableAimsOf(space).length > 0);
-    this.#portfolio = portfolioOf(...reseeded(space, seed, earlier?.searches ?? 0), this.#corpus, this.#findings);
+    const mayAimFaults = !('test' in space) && usableAimsOf(space).length > 0;
+    this.#findings = new Findings(mayAimFaults);
+    this.#sharedFindings = new Findings(mayAimFaults);
+    this.#portfolio = portfolioOf(...reseeded(space, seed, earlier?.searches ?? 0), this.#corpus, this.#sharedFindings);
     this.#scheduler = new Scheduler(this.#portfolio.strategies, () => this.#programs?.context.starts.boots.costs);
     this.#jobsPerRound = breadth * this.#portfolio.jobsPerRound;
     this.#coveragePoints = new Set('coveragePoints' in space ? space.coveragePoints : []);
@@ -187,16 +191,19 @@ export class Exploration {
 
   #record(turn: Turn, job: Job, report: JobReport): void {
     this.#programs?.context.starts.record(job, report);
-    const entry = turn.account.strategy.isIsolated
+    const { isIsolated = false } = turn.account.strategy;
+    const entry = isIsolated
       ? this.#corpus.addIsolated(job.spec, report)
       : this.#corpus.add({ ...turn.candidate, spec: job.spec }, report);
     this.#scheduler.record(turn, entry);
-    this.#recordVerdicts(job, report, entry.fired);
+    this.#recordVerdicts(job, report, entry.fired, isIsolated);
   }
 
-  #recordVerdicts(job: Job, report: JobReport, fired?: FiredFault): void {
-    this.#findings.record(report, fired);
-    for (const run of this.scenarios.record(job.spec, report, fired)) this.#findings.record(run.report, run.fired);
+  #recordVerdicts(job: Job, report: JobReport, fired?: FiredFault, isIsolated = false): void {
+    for (const run of [{ report, fired }, ...this.scenarios.record(job.spec, report, fired)]) {
+      this.#findings.record(run.report, run.fired);
+      if (!isIsolated) this.#sharedFindings.record(run.report, run.fired);
+    }
     this.#lines.add(report.lines);
     for (const coveragePoint of report.missedCoveragePoints) this.#coveragePoints.add(coveragePoint);
     for (const inconclusiveRun of report.inconclusiveRuns) addInconclusiveRun(this.inconclusiveRuns, inconclusiveRun);
@@ -240,7 +247,10 @@ export class Exploration {
 
   /** The target's coverage points that no run has reached. */
   get unreached(): readonly string[] {
-    return [...this.#coveragePoints].filter((coveragePoint) => !hasCoveragePoint(this.#corpus.features, coveragePoint));
+    const { features, isolatedFeatures } = this.#corpus;
+    return [...this.#coveragePoints].filter(
+      (point) => ![features, isolatedFeatures].some((each) => hasCoveragePoint(each, point)),
+    );
   }
 
   /** Empty unless the nodes are Node.js programs, and all runs have measured their coverage. */

@@ -211,9 +211,11 @@ describe('stalls in the code', () => {
   const census = { places: [{ place: { function: 'apply', position: 'at its entry' }, timesNs: [1e8, 2e8] }] };
   const isCodeStall = ({ spec, takesCensus }) =>
     takesCensus || JSON.stringify(spec.schedule ?? '').includes('code apply');
-  // Each run reaches something new, so any run that shared its results would change the later ones.
+  const violation = { checker: 'invariants', kind: 'two-leaders', reason: 'two leaders', isVisible: false };
+  // Each run reaches something new and has a finding, so any run that shared its results would change the later ones.
   const change = ({ spec, takesCensus }) => ({
     coverageFeatures: [`seed ${spec.seed}`],
+    findings: isCodeStall({ spec }) || spec.nemesis.length > 0 ? [{ spec, violation, events: 100 }] : [],
     ...(takesCensus && { census: { ...census, withoutPlaces: {} } }),
   });
   const [all, without] = [[], ['code-stalls']].map((without) =>

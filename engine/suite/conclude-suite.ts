@@ -1,13 +1,14 @@
 /** Gives the search of a suite its verdict, and stores it with a file for each finding. */
 import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import type { TestSearch } from '../../explore/suite/test-search.ts';
+import { runsMin, type TestSearch } from '../../explore/suite/test-search.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import { describeUse, UnmodelledFeatures } from '../../harness/results/unmodelled.ts';
 import { withSecretsMasked } from '../../harness/secrets/secrets.ts';
 import { describeTest, type SuiteFinding, type SuiteResults, type TestResult } from '../../harness/suite/results.ts';
 import { verdictOfSuite } from '../../harness/suite/verdict.ts';
+import { plural } from '../../history/display.ts';
 import { fileName, replaceFile } from '../../reports/store/store.ts';
 import { findingsFolder } from '../../reports/store/stored-search.ts';
 import { createSuiteFolder, writeSuiteSearch } from '../../reports/store/stored-suite.ts';
@@ -63,6 +64,18 @@ function withoutPlacesIn(searches: readonly TestSearch[]): SuiteResults['without
   return [...reasons].map(([path, reason]) => ({ path, reason }));
 }
 
+/** Estimates the duration that a suite needs, if most of its tests have had too few runs. */
+function describeShortage({ searches, options: { rounds, forMs }, session }: FinishedSearch): readonly string[] {
+  const unfinished = searches.filter(({ isSufficient }) => !isSufficient);
+  if (rounds !== undefined || session.signal.aborted || 2 * unfinished.length <= searches.length) return [];
+  const missingRuns = unfinished.reduce((sum, { all }) => sum + runsMin - all.runs, 0);
+  const doneShare = 1 - missingRuns / (runsMin * searches.length);
+  if (doneShare === 0) return [];
+  const minutes = Math.ceil(forMs / doneShare / 60_000);
+  const needed = `at this pace, ${runsMin} runs of each test take about ${plural(minutes, 'minute')}`;
+  return [`${needed}: raise --for, or choose fewer tests with the command's own filter`];
+}
+
 export async function concludeSuite(search: FinishedSearch): Promise<SuiteResults> {
   const { suite, searches, seed, startedAt, options, session } = search;
   const path = createSuiteFolder(options.store, seed, startedAt);
@@ -77,7 +90,7 @@ export async function concludeSuite(search: FinishedSearch): Promise<SuiteResult
     runs: tests.reduce((sum, { runs }) => sum + runs, 0),
     tests,
     withoutPlaces: withoutPlacesIn(searches),
-    warnings: [...suite.omissions, ...suite.warnings, ...unmodelled],
+    warnings: [...describeShortage(search), ...suite.omissions, ...suite.warnings, ...unmodelled],
     path,
     ...(options.report && { report: join(path, 'index.html') }),
   });

@@ -4,6 +4,7 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { parse, stringify } from 'yaml';
 import { program } from '../../cli/testing/ftest.ts';
 import { ftestHere, rejection } from '../../cli/testing/here.ts';
 import { sized } from '../../dev/testing/cases.ts';
@@ -197,6 +198,40 @@ describe.runIf(hasSupervisor && process.arch === 'x64')(
       const { tests, stdout } = await explore(project, './sum');
       expect(tests).toMatchObject([flaky('order', 'add')]);
       expect(stdout).not.toContain(process.env.API_TOKEN);
+    });
+
+    test('ends a stall only at a visit that happens meanwhile, and not at one that waits for the stalled thread', async () => {
+      const source = `#include <pthread.h>
+        #include <stdlib.h>
+        #include <unistd.h>
+        int is_open = 1, *buffer;
+        void flush() { *buffer += 1; }
+        void *flush_often(void *unused) { while (usleep(7000), is_open) flush(); return unused; }
+        void after_join() { is_open--; }
+        int main() {
+          pthread_t thread;
+          buffer = malloc(sizeof *buffer), pthread_create(&thread, 0, flush_often, 0), usleep(500000);
+          is_open = 0;
+          buffer = 0;
+          pthread_join(thread, 0);
+          for (int i = 0; i < 2; i++) after_join();
+        }`;
+      const project = folderWith({ 'log.c': source });
+      shell(project, 'cc -g -pthread -o log log.c');
+      const { tests } = await explore(project, './log');
+      expect(tests).toMatchObject([flaky('delay', expect.stringMatching(/^flush/))]);
+      const [{ file, variation }] = tests[0].findings;
+      expect(variation.stalls[0].until.place).toMatchObject({ function: 'main', line: expect.toBeOneOf([11, 12, 13]) });
+
+      const late = { function: 'after_join', file: 'log.c', line: 7, position: 'at its entry', skip: 0 };
+      const kept = parse(readFileSync(join(project, file), 'utf8'));
+      writeFileSync(
+        join(project, file),
+        stringify({ ...kept, stalls: [{ ...kept.stalls[0], until: late, timeMs: 8 }] }),
+      );
+      const { findings } = await ftestIn(project, 'replay', file, '--suite', './log');
+      expect(findings).toMatchObject([{ valid: false, runs: 1 }]);
+      expect(Object.keys(findings[0].failure.variation.stalls[0])).not.toContain('until');
     });
 
     test('lists a test that the simulator cannot run', async () => {

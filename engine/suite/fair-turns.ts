@@ -18,6 +18,8 @@ export class FairTurns {
   readonly #closed: AbortSignal;
   readonly #cancelled: AbortSignal;
   readonly #accounts: Account[] = [];
+  /** The accounts with an urgent run, which would otherwise wait for the first run of every other test. */
+  readonly #urgent: Account[] = [];
   #running = 0;
 
   /**
@@ -34,9 +36,10 @@ export class FairTurns {
   open(): PerformTest {
     const account: Account = { usedMs: 0, lastMs: 0, waiting: [] };
     this.#accounts.push(account);
-    return async (run) => {
+    return async (run, isUrgent = false) => {
       await new Promise<void>((resolve) => {
         account.waiting.push(resolve);
+        if (isUrgent) this.#urgent.push(account);
         this.#startNext();
       });
       const [beganMs, chargedMs] = [performance.now(), account.lastMs];
@@ -61,13 +64,18 @@ export class FairTurns {
 
   #startNext(): void {
     while (this.#running < this.#runner.width) {
-      let next: Account | undefined;
-      for (const each of this.#accounts)
-        if (each.waiting.length > 0 && (next === undefined || each.usedMs < next.usedMs)) next = each;
+      const next = this.#urgent.shift() ?? this.#leastServed();
       if (next === undefined) return;
       next.usedMs += next.lastMs;
       this.#running++;
       next.waiting.shift()!();
     }
+  }
+
+  #leastServed(): Account | undefined {
+    let least: Account | undefined;
+    for (const each of this.#accounts)
+      if (each.waiting.length > 0 && (least === undefined || each.usedMs < least.usedMs)) least = each;
+    return least;
   }
 }

@@ -39,7 +39,7 @@ test('a finding reads as it was written, even if Windows has saved it', () => {
 test.each([
   ['version: 1', 'version: 2', 'newer'],
   ['timeMs: 4', 'timeMs: -4', '-4'],
-  ['timeMs: 8', 'timeMs: 8\n    afterMs: 1', 'remove one'],
+  ['timeMs: 8', 'timeMs: 8\n    afterMs: 1', 'remove afterMs'],
   ['day: 2027-01-31', 'day: soon', 'date'],
 ])('a finding with %s changed to %s is refused by its line', (before, after, word) => {
   const file = fileWith(text.replace(before, after));

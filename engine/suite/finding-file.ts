@@ -66,8 +66,9 @@ function readVisit(value: YamlValue): Visit {
 
 function readStall(value: YamlValue): Stall {
   const fields = value.fields([...placeFields, 'afterMs', 'until', 'skip', 'count', 'timeMs']);
-  if (!fields.afterMs.isAbsent && !fields.until.isAbsent)
-    fields.until.refuse('afterMs and until both say when the stall begins: remove one');
+  const isFirstVisit = fields.afterMs.isAbsent && fields.skip.count() === 0 && fields.count.count() === 1;
+  if (!fields.until.isAbsent && !isFirstVisit)
+    fields.until.refuse('until chooses the visit that stalls: write skip: 0 and count: 1, and remove afterMs');
   return {
     place: readPlace(fields),
     ...(!fields.afterMs.isAbsent && { afterMs: readMs(fields.afterMs) }),

@@ -1,12 +1,13 @@
 /** Replays the findings of a suite: first exactly, and then with other runs around the same places. */
 import { setMaxListeners } from 'node:events';
+import { type FinishedRun, withoutFalseOverlap } from '../../explore/suite/finished-run.ts';
 import { searchAround } from '../../explore/suite/recheck.ts';
 import { TestSearch } from '../../explore/suite/test-search.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import { withSecretsMasked } from '../../harness/secrets/secrets.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import { describeTest, type ReplayedFailure } from '../../harness/suite/results.ts';
-import { isFailure, stalledMsOf, type TestOutcome, type Variation } from '../../harness/suite/test-run.ts';
+import { isFailure, stalledMsOf } from '../../harness/suite/test-run.ts';
 import { displayList, plural } from '../../history/display.ts';
 import type { GivenOptions } from '../options/table.ts';
 import type { Session } from '../progress.ts';
@@ -44,14 +45,10 @@ export async function withSuiteReplays<Result>(
   );
 }
 
-function reproduced(
-  reason: string,
-  runs: number,
-  variation: Variation,
-  { ending, symptom, output, threads }: TestOutcome,
-  isIdentical = false,
-) {
-  const failure: ReplayedFailure = { variation, output, threads, isIdentical };
+function reproduced(reason: string, runs: number, finished: FinishedRun, isIdentical = false) {
+  const { seed, stalls, delays } = withoutFalseOverlap(finished).run;
+  const { ending, symptom, output, threads } = finished.outcome;
+  const failure: ReplayedFailure = { variation: { seed, stalls, delays }, output, threads, isIdentical };
   const violation = { checker: 'suite', kind: ending, reason: symptom || reason, isVisible: true };
   return { valid: false, runs, violation, reason, failure };
 }
@@ -63,14 +60,12 @@ async function replayFailure(file: string, suite: BuiltSuite, runsMax: number, s
     throw SpecError.unknownName([`the suite has no test ${describeTest(test)}`, ...suite.native.omissions].join('; '));
   const isSameBuild = suite.native.programs.get(test.program)!.digest === build;
   const { yieldAt, ...portable } = settings;
-  const exact = await suite.run(
-    { test, ...variation, ...(isSameBuild ? settings : portable), listsThreads: true },
-    signal,
-  );
+  const run = { test, ...variation, ...(isSameBuild ? settings : portable), listsThreads: true };
+  const exact = await suite.run(run, signal);
   if (isFailure(exact)) {
     const isIdentical = exact.digest === digest;
     const how = isIdentical ? 'reproduced exactly' : 'reproduced, but not with the same system calls and output';
-    return reproduced(`${how}: ${name} ${exact.reason}`, 1, variation, exact, isIdentical);
+    return reproduced(`${how}: ${name} ${exact.reason}`, 1, { run, outcome: exact }, isIdentical);
   }
 
   const interrupted = AbortSignal.any([signal]);
@@ -84,9 +79,8 @@ async function replayFailure(file: string, suite: BuiltSuite, runsMax: number, s
   const [failure] = search.failures;
   if (failure !== undefined) {
     const outcome = await suite.run({ ...failure.run, listsThreads: true }, signal);
-    const { seed, stalls, delays } = failure.run;
     const reason = `the stored run passes, but in another of ${plural(runs, 'run')} ${name} ${outcome.reason}`;
-    return reproduced(reason, runs, { seed, stalls, delays }, outcome);
+    return reproduced(reason, runs, { run: failure.run, outcome });
   }
   const unknown = (why: string) =>
     ({ valid: 'unknown', runs, violation: null, reason: `unknown, because ${why}` }) as const;

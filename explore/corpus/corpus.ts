@@ -32,6 +32,8 @@ export interface CorpusCoverage extends Pick<Corpus, 'features' | 'activeNodes' 
   readonly catalog: CatalogState;
   /** Absent in the corpus of an earlier version. */
   readonly places?: PlaceCatalogState;
+  /** Absent in the corpus of an earlier version. */
+  readonly isolatedFeatures?: ReadonlySet<string>;
   readonly observations: ObservationsState;
 }
 
@@ -63,6 +65,8 @@ function hasFiredAt(site: string, spec: TestSpec, { sites = [] }: JobReport): bo
 
 export class Corpus {
   readonly features = new Set<string>();
+  /** The features that an isolated run was the first to reach. They serve only the summary. */
+  readonly isolatedFeatures = new Set<string>();
   /** The latest runs with new features whose settings may be mixed into others. */
   readonly settings: TestSpec[] = [];
   readonly catalog = new SiteCatalog();
@@ -113,12 +117,14 @@ export class Corpus {
     return { spec, report, newFeatures, fired: aim && hasFiredAt(aim.site, spec, report) ? aim : undefined };
   }
 
-  /** Adds the run of an isolated strategy. Only its places in the code are kept, which no other strategy uses. */
+  /** Adds the run of an isolated strategy. It changes nothing that another strategy uses. */
   addIsolated(spec: TestSpec, report: JobReport): Entry {
-    const unknown = reachedBy(report).filter((each) => !this.features.has(each) && !this.#ownFeatures.has(each));
-    for (const feature of unknown) this.#ownFeatures.add(feature);
+    const reached = reachedBy(report);
+    const newFeatures = new Set(reached.filter((each) => !this.features.has(each) && !this.isolatedFeatures.has(each)));
+    for (const feature of newFeatures) this.isolatedFeatures.add(feature);
+    for (const feature of reached) this.#ownFeatures.add(feature);
     this.places.add(spec, report);
-    return { spec, report, newFeatures: new Set(unknown), fired: undefined };
+    return { spec, report, newFeatures, fired: undefined };
   }
 
   /** Lists a site even before it has had a fault. Requests and file operations are listed anyway. */
@@ -128,7 +134,7 @@ export class Corpus {
 
   endRound(): void {
     this.#isStalled = this.features.size < this.#featuresBeforeRound * (1 + stalledGrowthMax);
-    for (const features of [this.features, this.#ownFeatures]) dropOldest(features, featuresMax);
+    for (const features of [this.features, this.isolatedFeatures, this.#ownFeatures]) dropOldest(features, featuresMax);
     dropOldest(this.#siteFaults, listedSitesMax);
     this.#featuresBeforeRound = this.features.size;
   }
@@ -152,6 +158,7 @@ export class Corpus {
       jobs,
       catalog: catalog.save(),
       places: this.places.state,
+      isolatedFeatures: this.isolatedFeatures,
       observations: observations.save(),
     };
   }
@@ -164,8 +171,10 @@ export class Corpus {
     jobs,
     catalog,
     places,
+    isolatedFeatures = new Set(),
     observations,
   }: CorpusCoverage): void {
+    for (const feature of isolatedFeatures) this.isolatedFeatures.add(feature);
     for (const feature of features) this.features.add(feature);
     for (const node of activeNodes) this.activeNodes.add(node);
     for (const [workload, names] of opNames) this.opNames.set(workload, names);

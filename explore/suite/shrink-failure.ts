@@ -8,13 +8,17 @@ import {
   type TestRun,
   type Variation,
 } from '../../harness/suite/test-run.ts';
-import { type FinishedRun, failureKeyOf, type PerformTest, withFiredStalls } from './test-search.ts';
+import { type FinishedRun, hasFalseOverlap, withFiredStalls, withoutFalseOverlap } from './finished-run.ts';
+import { failureKeyOf, type PerformTest } from './test-search.ts';
+import { rareVisitsDuring } from './timeline.ts';
 import { orderStallMs, shortestStallMs } from './variations.ts';
 
 type Change = Partial<Pick<Variation, 'stalls' | 'delays'>>;
 
 /** Any change shifts the rest of a run, so the same seed may pass by chance. These many others are tried too. */
 const otherSeeds = { usual: 2, forOverlap: 4, forOrder: 8, forEvidence: 10 };
+
+const otherVisitsMax = 4;
 
 const seedsAfter = (seed: number, count: number, offset: number): readonly number[] =>
   Array.from({ length: count }, (_, index) => (seed + offset + index) % 2 ** 31);
@@ -35,10 +39,13 @@ class Shrinker {
     await this.#tryOnlyOrder();
     await this.#removeDelays();
     await this.#removeStalls();
+    if (hasFalseOverlap(this.best)) await this.#moveOverlap();
+    this.best = withoutFalseOverlap(this.best);
     for (let index = 0; index < this.#stalls.length; index++) await this.#narrowSeries(index);
     await this.#tryOnlyOrder();
     for (let index = 0; index < this.#stalls.length; index++) await this.#shorten(index);
     await this.#shortenDelays();
+    this.best = withoutFalseOverlap(this.best);
   }
 
   get #stalls(): readonly Stall[] {
@@ -70,6 +77,20 @@ class Shrinker {
     }
   }
 
+  /** Lets the stalls end at one of the last visits that really happened during them. */
+  async #moveOverlap(): Promise<void> {
+    const { run } = this.best;
+    const outcome = await this.#perform({ ...run, takesCensus: true });
+    const visits = rareVisitsDuring(outcome?.census?.places ?? [], Object.values(outcome?.periods ?? {}));
+    for (const until of visits.slice(-otherVisitsMax).reverse()) {
+      const stalls = run.stalls.map((stall) => (stall.until === undefined ? stall : { ...stall, until }));
+      const [failure] = await this.#failuresOf({ stalls }, [run.seed]);
+      if (failure === undefined || hasFalseOverlap(failure)) continue;
+      this.best = withFiredStalls(failure);
+      return;
+    }
+  }
+
   async #narrowSeries(index: number): Promise<void> {
     for (let stall = this.#stalls[index]; stall !== undefined && stall.count > 1; stall = this.#stalls[index]) {
       const half = Math.floor(stall.count / 2);
@@ -95,7 +116,7 @@ class Shrinker {
       const stalls = this.#stalls.with(index, { ...stall, timeMs: stall.timeMs / 2 });
       const seeds = seedsAfter(this.best.run.seed, 1 + otherSeeds.forOverlap, 0);
       const failures = await this.#failuresOf({ stalls }, seeds);
-      if (failures.length < seeds.length) return;
+      if (failures.length < seeds.length || hasFalseOverlap(failures[0]!)) return;
       this.best = withFiredStalls(failures[0]!);
     }
   }

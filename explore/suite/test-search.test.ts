@@ -1,6 +1,7 @@
 /** Tests the decisions about a test on scripted outcomes. */
 import { expect, test } from 'vitest';
 import { mentioning } from '../../dev/testing/error-with.ts';
+import { placeNameOf } from '../../harness/recording/code-places.ts';
 import { stalledMsOf } from '../../harness/suite/test-run.ts';
 import { verdictOfSuite } from '../../harness/suite/verdict.ts';
 import { searchAround } from './recheck.ts';
@@ -231,4 +232,21 @@ test('an overlap that other seeds do not confirm gives way to a long stall that 
   });
   expect(searched.map(({ seed }) => seed)).toContain(seedsOfOverlaps[0]);
   expect(findings).toMatchObject([{ variation: { stalls: [{ place: placeAt('close'), timeMs: 2 }] } }]);
+});
+
+test.each([
+  ['moves to the last visit during the stall', ['unlock'], { until: { place: placeAt('unlock') } }],
+  ['gives way to times if there is no such visit', [], { afterMs: 2, timeMs: expect.any(Number) }],
+])('an until that waits for the stalled thread %s', async (_, during, expected) => {
+  const { perform } = scripted(({ stalls: [stall] }) => {
+    const hasVisit = stall?.until?.place.function === 'unlock';
+    const periods = { [placeNameOf(placeAt('write'))]: { armedMs: 2, fromMs: 3, toMs: 10, hasVisit } };
+    const census = { places: during.map((name) => ({ place: placeAt(name), timesNs: [9e6] })) };
+    return stall && { ...failed, census, ...(stall.until && { periods }) };
+  });
+  const until = { place: placeAt('join'), skip: 0 };
+  const run = { seed: 1, stalls: [{ place: placeAt('write'), until, skip: 0, count: 1, timeMs: 8 }], delays: {} };
+  const { variation } = await shrinkFailure({ run, outcome: await perform(run) }, perform, perform);
+  expect(variation.stalls).toMatchObject([expected]);
+  expect('until' in variation.stalls[0]).toBe('until' in expected);
 });

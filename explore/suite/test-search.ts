@@ -12,15 +12,15 @@ import {
   type Variation,
 } from '../../harness/suite/test-run.ts';
 import { type Random, randomStream } from '../../harness/support/random.ts';
+import { type FinishedRun, hasFalseOverlap, withFiredStalls } from './finished-run.ts';
 import { isPlain, orderStallMs, plainVariation, VariationPlanner } from './variations.ts';
 
-/** Resolves with undefined if the time is over. */
-export type PerformTest = (run: TestRun) => Promise<TestOutcome | undefined>;
-
-export interface FinishedRun {
-  readonly run: TestRun;
-  readonly outcome: TestOutcome;
-}
+/**
+ * Resolves with undefined if the time is over.
+ *
+ * @param isUrgent Set if an earlier run has no result without this one.
+ */
+export type PerformTest = (run: TestRun, isUrgent?: boolean) => Promise<TestOutcome | undefined>;
 
 export interface SearchSettings {
   readonly seed: number;
@@ -44,7 +44,8 @@ const givenUpAfter = { failures: 40, aborts: 2, calls: limitsOfCalls.first };
 /** One failure may be chance, and does not show that the test lacks a variable. */
 const firstRunsMax = 3;
 
-const runsMin = 5;
+/** Fewer runs that all pass are no verdict. */
+export const runsMin = 5;
 
 const failureKindsMax = 4;
 
@@ -55,25 +56,15 @@ const cheapCensusVisits = 256;
 export const failureKeyOf = ({ ending, reason, symptom }: TestOutcome): string =>
   ending === 'failed' ? `${reason} ${symptom}` : 'did not end';
 
-/** Returns the run with only the stalls that have fired, which repeats in the same way. */
-export function withFiredStalls({ run, outcome }: FinishedRun): FinishedRun {
-  const isTimed = run.stalls.some(({ until }, index) => until !== undefined && outcome.hits[index]! > 0);
-  const stalls = run.stalls.flatMap((stall, index) => {
-    // It may have fired in the run that timed the others.
-    if (isTimed && stall.until === undefined) return stall;
-    return outcome.hits[index]! > 0 ? { ...stall, count: outcome.hits[index]! } : [];
-  });
-  return { run: { ...run, stalls }, outcome: { ...outcome, hits: stalls.map(({ count }) => count) } };
-}
-
 /** Short stalls come first, because their failure cannot be a mere timeout. An overlap names both sides of a race. */
 const variationKinds = ['short', 'overlap', 'long'] as const;
 
 type VariationKind = (typeof variationKinds)[number];
 
-function kindOf({ stalls, delays }: Variation): VariationKind {
+function kindOf(finished: FinishedRun): VariationKind {
+  const { stalls, delays } = finished.run;
   if (Object.keys(delays).length === 0 && stalls.every(({ timeMs }) => timeMs <= orderStallMs)) return 'short';
-  return stalls.some(({ until }) => until !== undefined) ? 'overlap' : 'long';
+  return stalls.some(({ until }) => until !== undefined) && !hasFalseOverlap(finished) ? 'overlap' : 'long';
 }
 
 const sizeOf = ({ stalls, delays }: Variation): number => stalledMsOf(stalls) + 100 * Object.keys(delays).length;
@@ -127,7 +118,7 @@ export class TestSearch {
 
   /** The best run for each kind of failure, in the order of `variationKinds`. */
   get failures(): readonly FinishedRun[] {
-    const rankOf = ({ run }: FinishedRun): number => variationKinds.indexOf(kindOf(run));
+    const rankOf = (finished: FinishedRun): number => variationKinds.indexOf(kindOf(finished));
     return [...this.#failures.keys()].map((key) => this.examplesOf(key)[0]!).sort((a, b) => rankOf(a) - rankOf(b));
   }
 
@@ -164,39 +155,40 @@ export class TestSearch {
     return { test: this.test, ...variation, ...this.settings, ...(takesCensus && { takesCensus }) };
   }
 
-  /** Makes the first runs, and decides whether the test needs ftest's own variables. Returns false if the time is over. */
+  /** Makes the first runs, and decides whether the test needs ftest's own variables. Returns false if the time was over before any. */
   async #begin(): Promise<boolean> {
     const seeds = Array.from({ length: firstRunsMax }, () => this.#random.below(2 ** 31));
     const own = await this.#untilNoFailure(seeds, {});
-    const ending = own?.at(-1)?.outcome.ending;
+    const ending = own.at(-1)?.outcome.ending;
     const mayLack = !this.settings.inheritsEnvironment && (ending === 'failed' || ending === 'skipped');
-    const inheriting = mayLack ? await this.#untilNoFailure(seeds, { inheritsEnvironment: true }) : own;
-    if (own === undefined || inheriting === undefined) return false;
-    const helps = mayLack && inheriting.at(-1)!.outcome.ending !== ending;
+    const inheriting = mayLack ? await this.#untilNoFailure(seeds, { inheritsEnvironment: true }) : [];
+    const helps = inheriting.length > 0 && inheriting.at(-1)!.outcome.ending !== ending;
     if (helps) this.settings = { ...this.settings, inheritsEnvironment: true };
-    for (const finished of helps ? inheriting : own) this.#record(finished);
-    this.#planned = (helps ? inheriting : own).length;
-    return true;
+    // A test that has skipped itself might have run with the variables.
+    const isUndecided = mayLack && ending === 'skipped' && inheriting.length === 0;
+    const kept = isUndecided ? [] : helps ? inheriting : own;
+    for (const finished of kept) this.#record(finished);
+    this.#planned = kept.length;
+    return kept.length > 0;
   }
 
-  /** Makes plain runs as long as they fail. Returns undefined if the time is over. */
-  async #untilNoFailure(seeds: readonly number[], fields: Partial<TestSettings>): Promise<FinishedRun[] | undefined> {
+  /** Makes plain runs as long as they fail, and the time is not over. */
+  async #untilNoFailure(seeds: readonly number[], fields: Partial<TestSettings>): Promise<FinishedRun[]> {
     const all: FinishedRun[] = [];
     for (const seed of seeds) {
       const run = { test: this.test, ...plainVariation(seed), ...this.settings, ...fields, takesCensus: true };
-      const finished = await this.#performWithYields(run);
-      if (finished === undefined) return undefined;
-      all.push(finished);
-      if (finished.outcome.ending !== 'failed') break;
+      const finished = await this.#performWithYields(run, all.length > 0 || fields.inheritsEnvironment);
+      if (finished !== undefined) all.push(finished);
+      if (finished?.outcome.ending !== 'failed') break;
     }
     return all;
   }
 
   /** Repeats a run that has stayed in a loop, with a yield point there. */
-  async #performWithYields(run: TestRun): Promise<FinishedRun | undefined> {
-    const outcome = await this.#perform(run);
+  async #performWithYields(run: TestRun, isUrgent = false): Promise<FinishedRun | undefined> {
+    const outcome = await this.#perform(run, isUrgent);
     const yieldAt = outcome?.yieldAt;
-    return yieldAt === undefined ? outcome && { run, outcome } : this.#performWithYields({ ...run, yieldAt });
+    return yieldAt === undefined ? outcome && { run, outcome } : this.#performWithYields({ ...run, yieldAt }, true);
   }
 
   #record({ run, outcome }: FinishedRun): void {
@@ -218,7 +210,7 @@ export class TestSearch {
   }
 
   #recordVerdict(finished: FinishedRun, wasPlain: boolean): void {
-    const { run, outcome } = finished;
+    const { outcome } = finished;
     if (outcome.ending === 'passed') {
       const limitMs = Math.min(limitsMs.first, limitsMs.margin + Math.ceil(limitsMs.factor * outcome.simulatedMs));
       const callsMax = limitsOfCalls.margin + limitsOfCalls.factor * outcome.calls;
@@ -232,7 +224,7 @@ export class TestSearch {
     const key = failureKeyOf(outcome);
     if (!isFailure(outcome) || (!this.#failures.has(key) && this.#failures.size === failureKindsMax)) return;
     const smallest = getOrInsert(this.#failures, key, () => new Map<VariationKind, FinishedRun>());
-    const earlier = smallest.get(kindOf(run));
-    if (earlier === undefined || isBetterExample(finished, earlier)) smallest.set(kindOf(run), finished);
+    const earlier = smallest.get(kindOf(finished));
+    if (earlier === undefined || isBetterExample(finished, earlier)) smallest.set(kindOf(finished), finished);
   }
 }

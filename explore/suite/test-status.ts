@@ -3,7 +3,8 @@ import { describeUse } from '../../harness/results/unmodelled.ts';
 import { effectOf, isConfirmed, type SuiteFinding, type TestResult } from '../../harness/suite/results.ts';
 import type { TestOutcome } from '../../harness/suite/test-run.ts';
 import { displayMs, plural } from '../../history/display.ts';
-import { type FinishedRun, failureKeyOf, type TestSearch } from './test-search.ts';
+import type { FinishedRun } from './finished-run.ts';
+import { failureKeyOf, type TestSearch } from './test-search.ts';
 
 /** The steps that take real time. Each resolves with undefined after an interrupt. */
 export interface Examiner {

@@ -3,15 +3,18 @@
  * that, because it must hit the last of many visits, and must end neither before the step nor after the test.
  */
 import type { ReachedPlace } from '../../harness/recording/code-places.ts';
-import { censusVisitsMax, type Stall, type Visit } from '../../harness/suite/test-run.ts';
+import { censusVisitsMax, type Stall, type StallPeriod, type Visit } from '../../harness/suite/test-run.ts';
 import type { Random } from '../../harness/support/random.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 
 /** A pause of this length separates two steps. Ordinary stalls already change the order within one. */
 const pauseMs = 0.5;
 
+/** The times differ a little in each run. */
+const marginMs = 0.25;
+
 /** Only the first stall of a thread fires, so more of them would favour the places that a loop reaches first. */
-const stallsPerOverlapMax = 12;
+const stallsPerOverlap = { candidatesPerStall: 6, max: 12 };
 
 interface TimedVisit extends Visit {
   readonly timeMs: number;
@@ -26,10 +29,19 @@ function rareVisitsOf(reached: ReachedPlace): readonly TimedVisit[] {
   return [...skips].map((skip) => ({ place, skip, timeMs: timesNs[skip]! / nsPerMs }));
 }
 
+const sortedRareVisitsOf = (places: readonly ReachedPlace[]): readonly TimedVisit[] =>
+  places.flatMap(rareVisitsOf).sort((a, b) => a.timeMs - b.timeMs);
+
+/** Returns the rare visits that happened during all of these stalls, in their order. */
+export const rareVisitsDuring = (places: readonly ReachedPlace[], periods: readonly StallPeriod[]): readonly Visit[] =>
+  sortedRareVisitsOf(places)
+    .filter(({ timeMs }) => periods.every(({ fromMs, toMs }) => timeMs > fromMs && timeMs < toMs))
+    .map(({ place, skip }) => ({ place, skip }));
+
 /** Returns the rare visits, divided at each pause. */
 function stepsOf(places: readonly ReachedPlace[]): readonly (readonly TimedVisit[])[] {
   const steps: TimedVisit[][] = [];
-  for (const visit of places.flatMap(rareVisitsOf).sort((a, b) => a.timeMs - b.timeMs)) {
+  for (const visit of sortedRareVisitsOf(places)) {
     const previous = steps.at(-1)?.at(-1);
     if (previous !== undefined && visit.timeMs - previous.timeMs < pauseMs) steps.at(-1)!.push(visit);
     else steps.push([visit]);
@@ -69,10 +81,13 @@ export class Timeline {
     const candidates = this.#places.flatMap((reached): Stall | [] => {
       const idleMs = idleMsOf(reached, visitMs);
       if (idleMs === undefined || idleMs > limitMs || reached.place === until.place) return [];
-      // The times differ a little in each run.
-      const timeMs = Math.min(limitMs, 2 ** Math.ceil(Math.log2(1.1 * idleMs)));
+      // The longest gap of a hot place may include an earlier visit than the last, which would then stall instead.
+      const share = isHot(reached) && random.chance(1, 4) ? 0.5 : 1;
+      const timeMs = Math.min(limitMs, marginMs * (1 + Math.ceil((share * idleMs) / marginMs)));
       return { place: reached.place, until, skip: 0, count: 1, timeMs };
     });
-    return random.shuffle(candidates).slice(0, random.between(1, stallsPerOverlapMax));
+    const { candidatesPerStall, max } = stallsPerOverlap;
+    const countMax = Math.min(max, 1 + Math.floor(candidates.length / candidatesPerStall));
+    return random.shuffle(candidates).slice(0, random.between(1, countMax));
   }
 }

@@ -38,7 +38,7 @@ export interface Stall {
   readonly place: CodePlace;
   /** The simulated time from which visits count. Default: 0. */
   readonly afterMs?: number;
-  /** The visit at which the stall ends, as a run without such stalls times it. Visits then count only during the `timeMs` before it. */
+  /** The visit at which the stall ends, as a run without such stalls times it. Only the first thread that arrives in the `timeMs` before it stalls. */
   readonly until?: Visit;
   /** The number of visits that pass first. */
   readonly skip: number;
@@ -94,6 +94,15 @@ export interface WaitingThread {
 /** A `deadlock` has no thread that could ever run again. An `aborted` run needed something that the simulator lacks. */
 export type Ending = 'passed' | 'skipped' | 'failed' | 'deadlock' | 'hang' | 'aborted';
 
+/** The simulated times of a stall with `until` that has fired. */
+export interface StallPeriod {
+  readonly armedMs: number;
+  readonly fromMs: number;
+  readonly toMs: number;
+  /** False if its `until` did not happen meanwhile, for example because that waits for the stalled thread. */
+  readonly hasVisit: boolean;
+}
+
 export interface TestOutcome {
   readonly ending: Ending;
   /** The reason for an ending other than `passed`, such as `exited with code 1`. That of an aborted run is a whole clause. */
@@ -108,6 +117,8 @@ export interface TestOutcome {
   readonly calls: number;
   /** The number of times that each stall has fired. */
   readonly hits: readonly number[];
+  /** By the names of their places. Absent if the run has no stall with `until`. */
+  readonly periods?: Readonly<Record<string, StallPeriod>>;
   /** A hash of the run's system calls and its output. */
   readonly digest: string;
   readonly threads: readonly WaitingThread[];

@@ -32,7 +32,7 @@ const delayTexts: Readonly<Record<keyof Delays, (time: string) => string>> = {
   diskMs: (time) => `each sync takes ${time}`,
 };
 
-const shownMs = (ms: number): string => (ms < 1 ? `${ms} ms` : displayMs(ms));
+const shownMs = (ms: number): string => (ms < 1 ? `${Number(ms.toFixed(3))} ms` : displayMs(ms));
 
 /** Returns a function that names the tests of a search. */
 export function testNamer({ tests }: SuiteResults): (result: TestResult) => string {
@@ -51,8 +51,8 @@ export function describeRate({ runs, failures, plain }: TestResult): string {
 
 function describeStall({ place, afterMs, until, skip, count, timeMs }: Stall): string {
   if (until !== undefined) {
-    const other = `a thread reaches ${placeNameOf(until.place)}, at visit ${until.skip + 1}`;
-    return `${describeFrame(place)} stalls for up to ${shownMs(timeMs)} ${place.position}, until ${other}`;
+    const other = `visit ${until.skip + 1} of ${placeNameOf(until.place)}`;
+    return `${describeFrame(place)} stalls ${place.position}, until just after ${other}, if it arrives in the ${shownMs(timeMs)} before that`;
   }
   const visits = count === 1 ? `visit ${skip + 1}` : `visits ${skip + 1} to ${skip + count}`;
   const since = afterMs === undefined ? '' : ` after ${shownMs(afterMs)}`;

@@ -7,7 +7,6 @@
 import { createHash } from 'node:crypto';
 import { constants } from 'node:os';
 import { ProgramHung } from '../../../../harness/diagnostics/failures.ts';
-import { placeNameOf } from '../../../../harness/recording/code-places.ts';
 import { frameworks, symptomIn } from '../../../../harness/suite/frameworks.ts';
 import { argumentsFor, withoutVolatile } from '../../../../harness/suite/test-command.ts';
 import {
@@ -17,8 +16,6 @@ import {
   type TestOutcome,
   type TestProgram,
   type TestRun,
-  type Visit,
-  visitNameOf,
   type WaitingThread,
 } from '../../../../harness/suite/test-run.ts';
 import { displayMs, plural } from '../../../../history/display.ts';
@@ -42,6 +39,7 @@ import type { World } from '../../machine/world.ts';
 import { simulate } from '../simulate.ts';
 import { goroutinesIn } from './goroutine-dump.ts';
 import { KeptOutput } from './kept-output.ts';
+import { TestStalls, toNs, type VisitTimes } from './test-stalls.ts';
 
 const machineName = 'test';
 
@@ -62,15 +60,7 @@ const checkNsMin = 100 * nsPerMs;
 /** The size of `struct logged_call` in the supervisor. */
 const loggedCallBytes = 4;
 
-/** A stall with `until` outlasts its visit by this much, so that the visiting thread gets there first. */
-const overlapNs = 125_000;
-
-/** The times of visits, by their names. */
-type VisitTimes = ReadonlyMap<string, number>;
-
 type Verdict = Pick<TestOutcome, 'ending' | 'reason' | 'threads'>;
-
-const toNs = (ms: number): number => Math.round(ms * nsPerMs);
 
 function describeExit(code: number): string {
   const signal = Object.entries(constants.signals).find(([, number]) => number === code - 128)?.[0];
@@ -83,7 +73,7 @@ class SimulatedTest {
   readonly #run: TestRun;
   readonly #output: KeptOutput;
   readonly #disk: NativeDisk;
-  readonly #hits: number[];
+  readonly #stalls: TestStalls;
   readonly #callHash = createHash('sha1');
   #calls = 0;
   #lastCallNs = 0;
@@ -94,7 +84,6 @@ class SimulatedTest {
     this.#program = program;
     this.#run = run;
     this.#output = output;
-    this.#hits = run.stalls.map(() => 0);
     world.wallClock.startMs = run.dayMs + world.randomStream('start').between(startOfDayMs.min, startOfDayMs.max);
     const doublings = Math.max(0, 31 - Math.clz32(threadsMs / callStallMs));
     Object.assign(world.stateOf(kernelsOf), {
@@ -109,6 +98,7 @@ class SimulatedTest {
     links.isEveryAddressLocal = true;
     links.between(machine, machine).loopbackDelayNsMax = toNs(loopbackMs);
     this.#disk = new NativeDisk(machine, false);
+    this.#stalls = new TestStalls(world, this.#disk.kernel.places, run.stalls);
     this.#disk.fixedSyncNs = diskMs === undefined ? fastSyncNs : toNs(diskMs);
     // A transcript has the times of the steps, which depend on other events, such as the arming of a stall that never fires.
     world.stateOf(transcriptOf).isKept = false;
@@ -119,36 +109,18 @@ class SimulatedTest {
     };
   }
 
-  /** Runs the test until it has made these visits. The result lacks those that it never makes. */
-  async timeVisits(visits: readonly Visit[]): Promise<VisitTimes> {
-    const timesNs = new Map<string, number>();
-    const missing = new Set(visits.map(visitNameOf));
-    for (const visit of visits) {
-      const name = visitNameOf(visit);
-      const onHit = (_: string, atNs: number): void => {
-        timesNs.set(name, atNs);
-        missing.delete(name);
-      };
-      const { place, skip } = visit;
-      this.#disk.kernel.places.arm({
-        place: placeNameOf(place),
-        skip,
-        count: 1,
-        stallNs: 0,
-        appliesTo: () => true,
-        onHit,
-      });
-    }
-    this.#armStalls(new Map());
-    await Promise.race([this.#start(() => {}).exit, this.#untilLimit(() => missing.size === 0)]);
-    return timesNs;
+  /** Runs the test without the stalls that have `until`, until it has made their visits. The result lacks those that it never makes. */
+  async timeVisits(): Promise<VisitTimes> {
+    this.#stalls.arm(new Map());
+    await Promise.race([this.#start(() => {}).exit, this.#untilLimit(() => this.#stalls.hasAllVisits)]);
+    return this.#stalls.visitTimes;
   }
 
   async perform(visitTimes: VisitTimes): Promise<TestOutcome> {
     const world = this.#world;
     const { places } = this.#disk.kernel;
     if (this.#run.takesCensus) places.beginCensus(censusVisitsMax);
-    this.#armStalls(visitTimes);
+    this.#stalls.arm(visitTimes);
     const hash = createHash('sha1');
     const { running, exit } = this.#start((bytes) => {
       hash.update(bytes);
@@ -165,7 +137,7 @@ class SimulatedTest {
       output,
       simulatedMs,
       calls,
-      hits: this.#hits,
+      ...this.#stalls.outcome,
       digest,
       unmodelled: world.stateOf(unmodelledFeaturesOf).all,
       ...(this.#run.takesCensus && { census: places.census }),
@@ -195,28 +167,6 @@ class SimulatedTest {
     while (world.now < limitNs && this.#calls <= this.#run.callsMax && !isDone())
       await this.#after(Math.min(limitNs - world.now, Math.max(checkNsMin, Math.floor(world.now / 8))));
     return undefined;
-  }
-
-  /** Leaves out the stalls whose `until` has no time. */
-  #armStalls(visitTimes: VisitTimes): void {
-    for (const [index, { place, afterMs = 0, until, skip, count, timeMs }] of this.#run.stalls.entries()) {
-      const visitNs = until && visitTimes.get(visitNameOf(until));
-      if (until !== undefined && visitNs === undefined) continue;
-      const endNs = visitNs === undefined ? undefined : visitNs + overlapNs;
-      const startNs = endNs === undefined ? toNs(afterMs) : endNs - toNs(timeMs);
-      const arm = (): void =>
-        this.#disk.kernel.places.arm({
-          place: placeNameOf(place),
-          skip,
-          count,
-          stallNs: toNs(timeMs),
-          ...(endNs !== undefined && { endNs }),
-          appliesTo: () => true,
-          onHit: () => this.#hits[index]!++,
-        });
-      if (startNs <= 0) arm();
-      else this.#world.harness.after(startNs, arm);
-    }
   }
 
   /** Must be called outside the simulation. */
@@ -287,8 +237,8 @@ export async function runTest(program: TestProgram, run: TestRun): Promise<TestO
       return main(test);
     });
   try {
-    const visits = run.stalls.flatMap(({ until }) => until ?? []);
-    const visitTimes = visits.length === 0 ? new Map() : await simulateWith((test) => test.timeVisits(visits));
+    const needsTimes = run.stalls.some(({ until }) => until !== undefined);
+    const visitTimes = needsTimes ? await simulateWith((test) => test.timeVisits()) : new Map();
     return await simulateWith((test) => test.perform(visitTimes));
   } catch (error) {
     if (!hasMachine && !(error instanceof SupervisorFailed)) throw error;
