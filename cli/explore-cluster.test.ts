@@ -9,12 +9,13 @@ const canSimulate = hasSupervisor && etcdBinary !== undefined;
 
 test.skipIf(!canSimulate)('three etcd members survive a search that crashes them in situations', async () => {
   const cluster = 'etcd --runtime sim --nodes 3 --workload set --concurrency 3 --nemesis kill';
-  const command = `explore ${cluster} --rounds 2 --seed 1 --workers 1 --no-report --json`;
+  // The order of a seed's runs differs between machines, and the first crash in a situation often comes early in the third round.
+  const command = `explore ${cluster} --rounds 3 --seed 1 --workers 1 --no-report --json`;
   const { stdout, stderr, code } = await ftestHere(command.split(' '), { cwd });
   expect(code, stdout + stderr).toBe(0);
 
   const { situations, ...results } = JSON.parse(stdout);
-  expect(results).toMatchObject({ valid: true, runs: 24, unknown: 0, findings: [] });
+  expect(results).toMatchObject({ valid: true, runs: 36, unknown: 0, findings: [] });
   const reached = situations.filter(({ isReached }) => isReached);
   expect(reached.map(({ situation }) => situation)).toEqual(
     expect.arrayContaining([
