@@ -38,7 +38,7 @@ export interface Stall {
   readonly place: CodePlace;
   /** The simulated time from which visits count. Default: 0. */
   readonly afterMs?: number;
-  /** The visit at which the stall ends, as a run without such stalls times it. Only the first thread that arrives in the `timeMs` before it stalls. */
+  /** The visit at which the stall ends, as a run without such stalls times it. It stalls only the first thread that arrives at most `timeMs` earlier. */
   readonly until?: Visit;
   /** The number of visits that pass first. */
   readonly skip: number;
