@@ -1,5 +1,5 @@
 #!/bin/node
-/** Every service and test command of the stack in stack.test.ts. The role is the first argument or the file's name. */
+/** Every service and test command of the stack in stack.real-time.test.ts. The role is the first argument or the file's name. */
 const fs = require('node:fs');
 const http = require('node:http');
 const net = require('node:net');

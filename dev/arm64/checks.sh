@@ -28,10 +28,10 @@ repeat() {
     ! grep -q 'has no checkpoint\|invalid' /tmp/output
 }
 
-check_probes() { vitest runtime/sim/linux/{*/*-contract,probe-coverage,call-sequences}.test.ts; }
-check_programs() { vitest runtime/sim/linux/{program,processes/virtual-machine,files/durability}.test.ts; }
-check_processor() { vitest runtime/sim/linux/arm64.test.ts; }
-check_checkpoints() { vitest runtime/sim/linux/checkpoint/checkpoint.test.ts; }
+check_probes() { vitest runtime/sim/linux/{*/*-contract.simulators,{probe-coverage,call-sequences}.native}.test.ts; }
+check_programs() { vitest runtime/sim/linux/{program,processes/virtual-machine,files/durability}.simulators.test.ts; }
+check_processor() { vitest runtime/sim/linux/arm64.simulators.test.ts; }
+check_checkpoints() { vitest runtime/sim/linux/checkpoint/checkpoint.native.test.ts; }
 check_old_kernel() { expect 1 'cannot hide the timer register' ftest doctor; }
 check_raft() { node dist/dev/bench/hashes.js 1 3 raft | tee /tmp/output && [ "$(< /tmp/output)" = "$(< /shared/raft-hashes)" ]; }
 check_races() { enter_tutorial && expect 1 'POST /seats/' ftest races my-app --seed 1; }

@@ -105,7 +105,7 @@ function testNativeBank() {
     'go build -C go -o bank',
   ];
   const build = check('sh', ['-c', steps.join(' && ')]);
-  return build.hasPassed ? vitest(['examples/native-programs.test.ts', '-t', 'the native example']) : build;
+  return build.hasPassed ? vitest(['examples/native-programs.native.test.ts', '-t', 'the native example']) : build;
 }
 
 const serversInCi = ['etcd', 'nats', 'postgres', 'rabbitmq', 'redis', 'zookeeper'];

@@ -1,4 +1,4 @@
-/** The expected support of each runtime for each fault. fault-support.test.ts and contract.test.ts assert it. */
+/** The expected support of each runtime for each fault. The tests in runtime/ assert it. */
 import type { DisruptionName } from '../../harness/spec/fault.ts';
 
 /** A runtime and the kind of target that it runs. `pods` stands for Docker and namespaces. */

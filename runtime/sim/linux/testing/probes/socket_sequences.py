@@ -1,6 +1,6 @@
 """Random calls on a few nonblocking sockets. Packets settle after each call, so no answer depends on their timing.
 
-The calls avoid the known differences that ../../socket-contract.test.ts lists.
+The calls avoid the known differences that ../../socket-contract.simulators.test.ts lists.
 """
 from socket import *
 
