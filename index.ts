@@ -43,7 +43,6 @@ export { type ExploreOptions, explore, type ProgramExploreOptions } from './engi
 export type { CorpusSummary, ExploreFinding, ExploreResults } from './engine/explore/explore-results.ts';
 export { type ShrinkOptions, type ShrinkResults, shrink } from './engine/explore/shrink.ts';
 export type { Controls, ProgressEvent } from './engine/progress.ts';
-export { type RacesOptions, races } from './engine/races/races.ts';
 export { type ReplayOptions, type ReplayResults, replay } from './engine/replay/replay.ts';
 export type { ReplayedSchedules } from './engine/replay/replay-schedules.ts';
 export { type RunNodeOptions, runNode } from './engine/run-node.ts';
@@ -54,11 +53,9 @@ export { type ProgramRunSpec, type RunOptions, type RunSpec, run } from './engin
 export { type RunManyOptions, runMany } from './engine/runs/run-many.ts';
 export { type ScorecardOptions, scorecard } from './engine/runs/scorecard.ts';
 export type { ShardResults } from './engine/runs/shard.ts';
-export { exploreSuite, type SuiteOptions } from './engine/suite/explore-suite.ts';
 export type { NearMiss } from './explore/runs/near-misses.ts';
 export type { HitRate } from './explore/shrink/shrink-by-repetition.ts';
 export { BadInput, type BadInputCode } from './harness/diagnostics/bad-input.ts';
-export type { RaceResults } from './harness/races/verdict.ts';
 export type { Load } from './harness/results/load.ts';
 export type { Results, RunsResults } from './harness/results/results.ts';
 export type { RunOutcome } from './harness/run/run.ts';
@@ -71,7 +68,6 @@ export { SpecError, type TestSpec } from './harness/spec/spec.ts';
 export type { Nemesis, Workload } from './harness/spec/test-parts.ts';
 export type { StatementError, StatementResult } from './harness/statements/decoded-request.ts';
 export type { Verb } from './harness/statements/footprint.ts';
-export type { SuiteResults, TestResult } from './harness/suite/results.ts';
 export type {
   ClientSetting,
   ContainerPlan,
@@ -139,8 +135,12 @@ export type {
   Trigger,
   TuningParameter,
 } from './node-contract/system.ts';
+export { type RacesOptions, races } from './races/command/races.ts';
+export type { RaceResults } from './races/model/verdict.ts';
 export type { Scorecard } from './reports/html/scorecard.ts';
 export { type ComposeOptions, fromCompose } from './runtime/real/docker/compose.ts';
+export { exploreSuite, type SuiteOptions } from './suite/command/explore-suite.ts';
+export type { SuiteResults, TestResult } from './suite/model/results.ts';
 export type { ClusterClients } from './targets/real/cluster-file/clients.ts';
 export type { ClusterNodes } from './targets/real/cluster-file/nodes.ts';
 export type { ClientSettings, NodeSettings, RoleSettings } from './targets/real/cluster-file/settings.ts';

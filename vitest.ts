@@ -11,7 +11,6 @@ import type { Verdict } from './checkers/checker.ts';
 import type { Model } from './checkers/models/model.ts';
 import { casRegister } from './checkers/models/register.ts';
 import { type CheckHistoryOptions, type CheckTransactionsOptions, check } from './engine/check/check.ts';
-import type { RacesOptions } from './engine/races/races.ts';
 import type { TestedRun } from './engine/runs/perform.ts';
 import type { RunOptions } from './engine/runs/run.ts';
 import { withOwnExpectations } from './engine/test-runners/expectations.ts';
@@ -20,6 +19,7 @@ import type { Scenario } from './harness/scenarios/scenario.ts';
 import { History } from './history/history.ts';
 import type { Body } from './node-contract/message.ts';
 import type { Description } from './node-contract/node.ts';
+import type { RacesOptions } from './races/command/races.ts';
 import { evidenceOf } from './reports/explain/verdict.ts';
 import { renderSummary } from './reports/terminal/terminal.ts';
 

@@ -119,13 +119,13 @@ const realTimeModule = 'targets/real';
 const realTimeAllowed: Readonly<Record<string, readonly string[]>> = {
   // These only convert given dates.
   'harness/options/value-types.ts': ['Date'],
-  'harness/races/har/repairs.ts': ['Date'],
+  'races/model/har/repairs.ts': ['Date'],
   'harness/spec/start-time.ts': ['Date'],
   'harness/run/real-time-driver.ts': ['setTimeout', 'clearTimeout', 'performance'],
   'harness/support/deadline.ts': ['setTimeout'],
   'harness/run/run.ts': ['performance', 'Date'],
   // Date.UTC and Date.parse do not read the clock.
-  'checkers/serial/times.ts': ['Date'],
+  'races/serial/times.ts': ['Date'],
   'history/dates.ts': ['Date'],
 };
 

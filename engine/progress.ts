@@ -2,14 +2,14 @@
 
 import type { Finding } from '../explore/runs/job.ts';
 import type { Progress } from '../explore/runs/progress.ts';
-import type { RaceCounts, RaceFinding } from '../harness/races/results.ts';
 import type { Results } from '../harness/results/results.ts';
 import { SpecError, type TestSpec } from '../harness/spec/spec.ts';
-import type { SuiteProgress } from '../harness/suite/results.ts';
+import type { RaceCounts, RaceFinding } from '../races/model/results.ts';
 import type { ScorecardRow } from '../reports/html/scorecard.ts';
 import type { ProgressSnapshot } from '../reports/terminal/progress.ts';
 import type { SearchSnapshot } from '../reports/terminal/search-progress.ts';
 import type { Summary } from '../reports/terminal/terminal.ts';
+import type { SuiteProgress } from '../suite/model/results.ts';
 import type { JudgedHistory } from './check/check-source.ts';
 import type { RefusedHistory } from './check/checked-history.ts';
 import type { ExploreFinding } from './explore/explore-results.ts';

@@ -1,12 +1,12 @@
 /** `ftest explore --suite`. */
 import { type GivenOptions, libraryOptions } from '../../engine/options/table.ts';
 import type { ProgressEvent } from '../../engine/progress.ts';
-import { exploreSuite } from '../../engine/suite/explore-suite.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import type { SuiteProgress } from '../../harness/suite/results.ts';
 import { displayText, plural } from '../../history/display.ts';
-import { renderSuite } from '../../reports/suite/suite-terminal.ts';
-import { headlineOf, testNamer } from '../../reports/suite/suite-text.ts';
+import { exploreSuite } from '../../suite/command/explore-suite.ts';
+import type { SuiteProgress } from '../../suite/model/results.ts';
+import { renderSuite } from '../../suite/report/suite-terminal.ts';
+import { headlineOf, testNamer } from '../../suite/report/suite-text.ts';
 import { type ExitCode, exitCodeOf } from '../exit.ts';
 import { withoutWorkflowCommands } from '../terminal/annotations.ts';
 import { reportToGithub } from '../terminal/github.ts';

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import type { Options } from '../../engine/options/table.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { readSearch } from '../../races/report/stored-search.ts';
 import { isStoredSearch, isStoredSuite, readRun } from '../../reports/store/recorded-run.ts';
 import { StoredRuns } from '../../reports/store/stored-runs.ts';
-import { readSearch } from '../../reports/store/stored-search.ts';
-import { readSuiteSearch } from '../../reports/store/stored-suite.ts';
+import { readSuiteSearch } from '../../suite/report/stored-suite.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { showPage } from '../terminal/show-page.ts';
 

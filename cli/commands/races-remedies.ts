@@ -2,10 +2,10 @@
 
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { failureClasses } from '../../harness/diagnostics/failures.ts';
-import type { RaceResults } from '../../harness/races/verdict.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { displayText } from '../../history/display.ts';
-import type { RemediesOf } from '../../reports/races/failed-replays.ts';
+import type { RaceResults } from '../../races/model/verdict.ts';
+import type { RemediesOf } from '../../races/report/failed-replays.ts';
 
 type Adviser = (message: string, variables?: readonly string[]) => readonly string[];
 

@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util';
 import { findConfig } from '../../engine/config/config.ts';
 import { type GivenOptions, libraryOptions } from '../../engine/options/table.ts';
-import { races } from '../../engine/races/races.ts';
+import { races } from '../../races/command/races.ts';
 import { type ExitCode, exitCodeOf } from '../exit.ts';
 import { reportToGithub } from '../terminal/github.ts';
 import { obtainPrivileges } from '../terminal/privileges.ts';

@@ -1,7 +1,7 @@
 import { type GivenOptions, libraryOptions } from '../../engine/options/table.ts';
-import { record } from '../../engine/races/record.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { displayText, plural } from '../../history/display.ts';
+import { record } from '../../races/command/record.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { print, printProgress } from '../terminal/output.ts';
 import { inTerminal } from '../terminal/session.ts';

@@ -5,13 +5,13 @@ import type { ReplayedSchedule, ReplayedSchedules } from '../../engine/replay/re
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { processorNameOf } from '../../harness/systems/native-platform.ts';
 import { displayText, plural, wrap } from '../../history/display.ts';
+import { renderRace } from '../../races/report/races-terminal.ts';
 import { screenLines } from '../../reports/application/cause-text.ts';
 import { linesOf } from '../../reports/application/failures.ts';
 import type { ClusterExplanation } from '../../reports/cluster/cluster-facts.ts';
 import { describeCluster } from '../../reports/cluster/cluster-text.ts';
 import { sentencesOf } from '../../reports/explain/headline.ts';
-import { renderRace } from '../../reports/races/races-terminal.ts';
-import { describeFailedRun } from '../../reports/suite/suite-terminal.ts';
+import { describeFailedRun } from '../../suite/report/suite-terminal.ts';
 import { type ExitCode, exitCodeOf, exitCodes } from '../exit.ts';
 import { withoutWorkflowCommands } from '../terminal/annotations.ts';
 import { reportToGithub } from '../terminal/github.ts';

@@ -2,14 +2,14 @@
 
 import type { GivenOptions } from '../../engine/options/table.ts';
 import type { ProgressEvent } from '../../engine/progress.ts';
-import { describePair } from '../../harness/races/names.ts';
-import type { RaceFinding } from '../../harness/races/results.ts';
-import type { RaceResults } from '../../harness/races/verdict.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import type { RemediesOf } from '../../reports/races/failed-replays.ts';
-import { hasStrongEvidence, prominentFindingsMax, prominentOf } from '../../reports/races/finding-groups.ts';
-import { type RacesSnapshot, startRacesDisplay } from '../../reports/races/races-progress.ts';
-import { renderRace, renderRacesSummary } from '../../reports/races/races-terminal.ts';
+import { describePair } from '../../races/model/names.ts';
+import type { RaceFinding } from '../../races/model/results.ts';
+import type { RaceResults } from '../../races/model/verdict.ts';
+import type { RemediesOf } from '../../races/report/failed-replays.ts';
+import { hasStrongEvidence, prominentFindingsMax, prominentOf } from '../../races/report/finding-groups.ts';
+import { type RacesSnapshot, startRacesDisplay } from '../../races/report/races-progress.ts';
+import { renderRace, renderRacesSummary } from '../../races/report/races-terminal.ts';
 import { withoutWorkflowCommands } from './annotations.ts';
 import type { GithubReport } from './github.ts';
 import { LiveDisplay } from './live-display.ts';

@@ -7,7 +7,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import type { RaceResults } from '../../harness/races/verdict.ts';
+import type { RaceResults } from '../../races/model/verdict.ts';
 import { type CommandCost, costOf } from './command-cost.ts';
 import { root } from './measured.ts';
 

@@ -7,7 +7,7 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { execa } from 'execa';
-import type { RaceResults } from '../../harness/races/verdict.ts';
+import type { RaceResults } from '../../races/model/verdict.ts';
 import { costOf } from './command-cost.ts';
 
 /** No first stage comes near this limit. */
@@ -17,7 +17,7 @@ const ftest = (build: string, cwd: string, args: readonly string[]) =>
   execa(process.execPath, [join(build, 'dist/cli/main.js'), ...args], { cwd, reject: false });
 
 function firstStageOptionsOf(build: string): readonly string[] {
-  const source = readFileSync(join(build, 'explore/races/race-search.ts'), 'utf8');
+  const source = readFileSync(join(build, 'races/search/race-search.ts'), 'utf8');
   if (source.includes('stagesMax')) return ['--stages', '1'];
   if (source.includes('stages.slice(0, 1)')) return [];
   throw new Error(`${build} has no --stages: limit it as docs/contributing/benchmarks.md shows`);

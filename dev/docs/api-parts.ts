@@ -63,8 +63,7 @@ export function apiPart(name: string): string | undefined {
   return listed.map((each) => section(each, all, link)).join('\n\n');
 }
 
-const isChecker = ({ file }: Declaration): boolean =>
-  file.startsWith('checkers/') && !file.startsWith('checkers/serial/');
+const isChecker = ({ file }: Declaration): boolean => file.startsWith('checkers/') && !file.startsWith('races/serial/');
 
 /** Describes a declaration. Fields that another entry or the table of options describes are only named. */
 function section(declaration: Declaration, all: readonly Declaration[], link: (other: Declaration) => string): string {

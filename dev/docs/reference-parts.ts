@@ -1,9 +1,7 @@
 /** The generated parts of the reference: commands, nemeses, workloads, services, models, and error codes. */
 
-import { type Allowance, allowances } from '../../checkers/serial/allowances/allowances.ts';
 import { list } from '../../engine/list.ts';
 import { errorCodeMeanings } from '../../harness/diagnostics/bad-input.ts';
-import { gapKinds } from '../../harness/races/gaps.ts';
 import { type FieldSyntax, faultDescriptors, faultWording } from '../../harness/spec/fault.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import { defaultSpec, nodeIdsOf } from '../../harness/spec/spec.ts';
@@ -13,6 +11,8 @@ import { consistencyModels } from '../../history-check/object-workloads.ts';
 import { transactionModelsByName } from '../../history-check/transaction-workloads.ts';
 import { checkableWorkloads } from '../../history-check/workloads.ts';
 import { errorCodes } from '../../node-contract/message.ts';
+import { gapKinds } from '../../races/model/gaps.ts';
+import { type Allowance, allowances } from '../../races/serial/allowances/allowances.ts';
 import { clusterKeys } from '../../targets/real/cluster-file/keys.ts';
 import { maelstromWorkloads } from '../../workloads/maelstrom/index.ts';
 import { commandsPart, optionsPart } from './command-parts.ts';

@@ -11,14 +11,14 @@ const sourcesIn = (folder: string, ...names: readonly string[]): string[] =>
 
 const raceVerdicts: Area = {
   sources: [
-    ...sourcesIn('checkers/serial', 'compare', 'learning', 'renaming'),
-    ...sourcesIn('checkers/serial/allowances', 'attempt-counters', 'claims', 'job-runs', 'outside-calls', 'sessions'),
-    ...sourcesIn('engine/races', 'recheck'),
-    ...sourcesIn('explore/races', 'comparison', 'pair-check', 'serial-check', 'serial-runs'),
-    ...sourcesIn('explore/races/jobs', 'bookkeeping', 'job-checks'),
-    ...sourcesIn('harness/races', 'verdict'),
+    ...sourcesIn('races/serial', 'compare', 'learning', 'renaming'),
+    ...sourcesIn('races/serial/allowances', 'attempt-counters', 'claims', 'job-runs', 'outside-calls', 'sessions'),
+    ...sourcesIn('races/command', 'recheck'),
+    ...sourcesIn('races/search', 'comparison', 'pair-check', 'serial-check', 'serial-runs'),
+    ...sourcesIn('races/search/jobs', 'bookkeeping', 'job-checks'),
+    ...sourcesIn('races/model', 'verdict'),
   ],
-  tests: ['checkers/serial/', 'engine/races/', 'explore/races/', 'harness/races/'],
+  tests: ['races/serial/', 'races/command/', 'races/search/', 'races/model/'],
 };
 
 const runVerdicts: Area = {
@@ -33,7 +33,7 @@ const causes: Area = {
   sources: [
     ...sourcesIn('engine/explore', 'cluster-cause'),
     ...sourcesIn('explore/causes', 'cause-search', 'crash-window-search', 'unsynced-writes-search'),
-    ...sourcesIn('explore/races', 'race-cause', 'jobs/repetition-cause'),
+    ...sourcesIn('races/search', 'race-cause', 'jobs/repetition-cause'),
     ...sourcesIn('harness/causes', 'conflict', 'conflict-cause', 'crash-window', 'fault-cause'),
   ],
   tests: ['cause', 'experiments', '.recorded.'],

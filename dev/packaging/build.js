@@ -24,10 +24,10 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const dist = join(root, 'dist');
 
 /** The files that other people's programs load, as they are. */
-const adapters = 'runtime/harvest/adapters';
+const adapters = { source: 'races/harvest/adapters', inPackage: 'runtime/harvest/adapters' };
 
 /** The live terminal views, which contain ink and React. They get only plain data from other bundles. */
-const views = ['reports/terminal/live.tsx', 'reports/terminal/live-search.tsx', 'reports/races/live-races.tsx'];
+const views = ['reports/terminal/live.tsx', 'reports/terminal/live-search.tsx', 'races/report/live-races.tsx'];
 
 /**
  * The entry points of each bundle. Entries of one bundle share chunks, which means more files to load, so commands that
@@ -48,7 +48,7 @@ const bundles = [
     'engine/explore/explore-worker.ts',
     'engine/explore/real-worker.ts',
     'engine/simulator/worker.ts',
-    'engine/suite/suite-worker.ts',
+    'suite/command/suite-worker.ts',
     'history-check/worker.ts',
     'index.ts',
     'arbitraries/index.ts',
@@ -278,7 +278,7 @@ async function buildPrograms() {
   }
   for (const path of started)
     if (!existsSync(path)) throw new Error(`${path} is started by path, but is missing from the bundles`);
-  cpSync(join(root, adapters), join(dist, adapters), { recursive: true });
+  cpSync(join(root, adapters.source), join(dist, adapters.inPackage), { recursive: true });
 }
 
 async function buildPageScripts() {

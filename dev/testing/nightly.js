@@ -213,7 +213,7 @@ const parts = {
     summary: '`races` on correct services with background work',
     full: { services: 200 },
     smallest: { services: 1 },
-    run: ({ services }) => liveSearches(['engine/races/generated-services'], { FTEST_GENERATED_SERVICES: services }),
+    run: ({ services }) => liveSearches(['races/command/generated-services'], { FTEST_GENERATED_SERVICES: services }),
   },
   containers: {
     summary: 'the reference targets and their workloads in Docker, under all faults',

@@ -33,7 +33,7 @@ export function filesOf(name: 'unit' | (typeof suffixes)[number]): {
 }
 
 /** These files belong to `unit`, and run again in the project `live-searches`. */
-export const recordedSearches = ['engine/races/*.recorded.test.ts'];
+export const recordedSearches = ['races/command/*.recorded.test.ts'];
 
 /** The files that start first in their project. */
 export const slowestFiles = [
@@ -41,13 +41,13 @@ export const slowestFiles = [
   'cli/docker-docs.real-time.test.ts',
   'cli/explore-cluster.native.test.ts',
   'cli/stack.real-time.test.ts',
-  'engine/races/harvest.native.test.ts',
-  'engine/races/harvest-server.native.test.ts',
-  'engine/races/harvest-workers.native.test.ts',
-  'engine/races/inside-statements.native.test.ts',
-  'engine/races/jobs.recorded.test.ts',
-  'engine/races/queues.recorded.test.ts',
-  'engine/races/search-pool.native.test.ts',
+  'races/command/harvest.native.test.ts',
+  'races/command/harvest-server.native.test.ts',
+  'races/command/harvest-workers.native.test.ts',
+  'races/command/inside-statements.native.test.ts',
+  'races/command/jobs.recorded.test.ts',
+  'races/command/queues.recorded.test.ts',
+  'races/command/search-pool.native.test.ts',
   'examples/nodes.systems.test.ts',
   'runtime/real/loopback/run.real-time.test.ts',
   'targets/real/databases/faults.native.test.ts',

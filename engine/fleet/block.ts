@@ -11,11 +11,11 @@ import type { Results } from '../../harness/results/results.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import type { TestOutcome } from '../../harness/suite/test-run.ts';
 import type { WorkerReply } from '../../harness/support/worker-pool.ts';
+import type { BuiltSuite } from '../../suite/command/built-suite.ts';
+import { type QueuedTest, refusalOfTest } from '../../suite/command/queued-tests.ts';
+import type { TestOutcome } from '../../suite/model/test-run.ts';
 import { optionsOf } from '../options/table.ts';
-import type { BuiltSuite } from '../suite/built-suite.ts';
-import { type QueuedTest, refusalOfTest } from '../suite/queued-tests.ts';
 import { build, version } from '../version.ts';
 
 /** The kinds of work: `runs` are complete runs, `jobs` are parts of a search, and `tests` are runs of a suite's tests. */

@@ -6,17 +6,17 @@ import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import type { WorkerReply } from '../../harness/support/worker-pool.ts';
 import { plural } from '../../history/display.ts';
+import { startTrialPool, TrialPools } from '../../races/command/trial-pools.ts';
+import type { BuiltSuite } from '../../suite/command/built-suite.ts';
 import { findConfig } from '../config/config.ts';
 import { RealRuns } from '../explore/real-runs.ts';
 import { startWorkers, type Workers } from '../explore/shrink-finding.ts';
 import type { Options } from '../options/table.ts';
 import { createRegistry } from '../registry.ts';
 import { type RunPool, startRunPool } from '../runs/run-pool.ts';
-import type { BuiltSuite } from '../suite/built-suite.ts';
 import { version } from '../version.ts';
 import { type Block, pack, refusalOf, type TaskName, type Tasks, type WorkerPaths, withPaths } from './block.ts';
 import { connectRedis, queueName } from './redis.ts';
-import { startTrialPool, TrialPools } from './trial-pools.ts';
 
 /** A block is handed to another worker if its lock is not renewed within this time. */
 const lockMs = 10_000;
@@ -38,7 +38,7 @@ export async function work(
 ): Promise<void> {
   const { suite: command, workers } = options;
   if (command === undefined) return takeBlocks(url, options, signal, report);
-  const { withBuiltSuite } = await import('../suite/built-suite.ts');
+  const { withBuiltSuite } = await import('../../suite/command/built-suite.ts');
   return withBuiltSuite({ command, workers, signal, announce: report }, (suite) =>
     takeBlocks(url, options, signal, report, suite),
   );

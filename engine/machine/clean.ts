@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type Docker from 'dockerode';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { indexTargets } from '../../harness/systems/target-kind.ts';
-import { removeHarvests } from '../../runtime/harvest/stored-harvest.ts';
+import { removeHarvests } from '../../races/harvest/stored-harvest.ts';
 import { removeUnpackedImages } from '../../runtime/images/image-cache.ts';
 import { findProgram } from '../../runtime/installed.ts';
 import { isOrphan, runLabel } from '../../runtime/os/labels.ts';

@@ -22,21 +22,21 @@ import type { Op } from '../../history/op.ts';
 import { readHistory } from '../../history/read.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
+import { isFindingFile } from '../../races/command/finding-file.ts';
 import { type ClusterExplanation, clusterExplanationOf } from '../../reports/cluster/cluster-facts.ts';
 import { isStoredSearch, isStoredSuite, type RecordedRun, readInputs } from '../../reports/store/recorded-run.ts';
 import { changedInputsOf } from '../../runtime/sim/hosting/run-inputs.ts';
+import { isSuiteFindingFile } from '../../suite/command/finding-file.ts';
+import type { ReplayFailure } from '../../suite/command/replay-failures.ts';
 import { readOptions } from '../options/read-options.ts';
 import type { GivenOptions } from '../options/table.ts';
 import { type Controls, splitControls } from '../progress.ts';
-import { isFindingFile } from '../races/finding-file.ts';
 import { filesBelow } from '../runs/files-below.ts';
 import { perform } from '../runs/perform.ts';
 import { scheduledTestOf } from '../runs/run-schedule.ts';
 import { withRestartsOfSpec } from '../simulator/restarts.ts';
 import { openRun, requiredPath, type StoredRunInput, type Subject, withGivenCommand } from '../spec/parts.ts';
 import { imageDigestsIn } from '../spec/test-images.ts';
-import { isSuiteFindingFile } from '../suite/finding-file.ts';
-import type { ReplayFailure } from '../suite/replay-failures.ts';
 import { build, version } from '../version.ts';
 import { prepareSchedule, type Replayable, type ReplayedSchedules, replaySchedules } from './replay-schedules.ts';
 
@@ -145,7 +145,11 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
     const replayableOf = (file: string, replayFailure?: ReplayFailure): Replayable => {
       if (suiteFiles.includes(file)) return { file, replay: () => replayFailure!(file) };
       return raceFiles.includes(file)
-        ? { file, replay: async () => (await import('./replay-race.ts')).replayRace(file, options, parts, session) }
+        ? {
+            file,
+            replay: async () =>
+              (await import('../../races/command/replay-race.ts')).replayRace(file, options, parts, session),
+          }
         : { file, prepare: () => prepareSchedule(file, config, parts, programDir).then(withCommand) };
     };
     const replayAll = (replayFailure?: ReplayFailure): Promise<ReplayedSchedules> =>
@@ -155,7 +159,12 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
         session,
       );
     if (suiteFiles.length === 0) return replayAll();
-    return (await import('../suite/replay-failures.ts')).withSuiteReplays(suiteFiles, options, session, replayAll);
+    return (await import('../../suite/command/replay-failures.ts')).withSuiteReplays(
+      suiteFiles,
+      options,
+      session,
+      replayAll,
+    );
   }
   const { run, ...subject } = await openRun(path, config, parts, checkReplayable);
   const isSimulated = capabilitiesOf(run.spec.runtime).deterministic;

@@ -5,16 +5,16 @@ import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
 import { readHistory } from '../../history/read.ts';
+import { renderRacesJunit } from '../../races/report/races-junit.ts';
+import { readSearch } from '../../races/report/stored-search.ts';
 import { renderJunit } from '../../reports/ci/junit.ts';
 import { withHeadline } from '../../reports/explain/headline.ts';
 import { readNodeLogs } from '../../reports/html/node-logs.ts';
-import { renderRacesJunit } from '../../reports/races/races-junit.ts';
 import { isStoredSearch, isStoredSuite, readRun } from '../../reports/store/recorded-run.ts';
 import { rewriteReports } from '../../reports/store/store.ts';
-import { readSearch } from '../../reports/store/stored-search.ts';
 import { loadSteps } from '../../reports/store/stored-steps.ts';
-import { readSuiteSearch } from '../../reports/store/stored-suite.ts';
-import { renderSuiteJunit } from '../../reports/suite/suite-junit.ts';
+import { readSuiteSearch } from '../../suite/report/stored-suite.ts';
+import { renderSuiteJunit } from '../../suite/report/suite-junit.ts';
 import { readOptions } from '../options/read-options.ts';
 import { type Controls, splitControls } from '../progress.ts';
 import { requiredPath } from '../spec/parts.ts';
@@ -61,7 +61,7 @@ export async function report(input: ReportOptions): Promise<ReportResults> {
 async function reportSearch(path: string, source: boolean): Promise<ReportResults> {
   const search = { ...readSearch(path), ...(!source && { excerpts: {} }) };
   await loadSqlParser();
-  const { renderRacesPage } = await import('../../reports/races/races-page.ts');
+  const { renderRacesPage } = await import('../../races/report/races-page.ts');
   return {
     report: rewriteReports(search, { html: renderRacesPage(search), junit: renderRacesJunit(search.results) }),
     junit: join(search.path, 'junit.xml'),
@@ -70,7 +70,7 @@ async function reportSearch(path: string, source: boolean): Promise<ReportResult
 
 async function reportSuite(path: string): Promise<ReportResults> {
   const search = readSuiteSearch(path);
-  const { renderSuitePage } = await import('../../reports/suite/suite-page.ts');
+  const { renderSuitePage } = await import('../../suite/report/suite-page.ts');
   return {
     report: rewriteReports(search, { html: renderSuitePage(search), junit: renderSuiteJunit(search.results) }),
     junit: join(search.path, 'junit.xml'),

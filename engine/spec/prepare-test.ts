@@ -3,7 +3,6 @@
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { withDefaultOptions } from '../../harness/options/spec-options.ts';
-import type { RequestSource } from '../../harness/races/request-source.ts';
 import { readAudit } from '../../harness/scenarios/audit-file.ts';
 import { commandWorkload, scenarioTimeLimitMs } from '../../harness/scenarios/scenario.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
@@ -26,6 +25,7 @@ import { type RegisteredSystem, type TestedSystem, withKind } from '../../harnes
 import { firstPlan, runtimesFor } from '../../harness/systems/validate-target.ts';
 import { withVersion } from '../../harness/systems/versions.ts';
 import { nemeses } from '../../nemesis/index.ts';
+import type { RequestSource } from '../../races/model/request-source.ts';
 import { workloads } from '../../workloads/index.ts';
 import { findConfigFor, type LoadedConfig } from '../config/config.ts';
 import { readOptions, reportUnknown, warn } from '../options/read-options.ts';

@@ -4,9 +4,9 @@ import type { Scenario } from '../../harness/scenarios/scenario.ts';
 import { defineScenario } from '../../harness/scenarios/workload.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
+import type { RacesOptions } from '../../races/command/races.ts';
 import { describeFailure, describeRaces } from '../fault-test.ts';
 import { withDefaults } from '../options/table.ts';
-import type { RacesOptions } from '../races/races.ts';
 import type { RunOptions, RunSpec } from '../runs/run.ts';
 
 /** The options of `faultTest`: those of `run`, and the number of runs. */

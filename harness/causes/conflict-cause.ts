@@ -1,7 +1,7 @@
 /** Explains a confirmed conflict. Each sentence states only what the steps or the experiments show. */
 
 import { capitalize, displayList, plural } from '../../history/display.ts';
-import { overlaps } from '../races/access.ts';
+import { overlaps } from '../statements/access.ts';
 import type { ApplicationStep, Cause } from './application-trace.ts';
 import { CauseDraft } from './cause-draft.ts';
 import type { Conflict } from './conflict.ts';

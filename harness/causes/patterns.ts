@@ -1,6 +1,6 @@
 /** Proves that a conflict follows a well-known pattern. Any doubt means that it has no name. */
 
-import { overlaps } from '../races/access.ts';
+import { overlaps } from '../statements/access.ts';
 import type { ApplicationStep, BugPattern } from './application-trace.ts';
 import type { Conflict } from './conflict.ts';
 import { delayBetween, isAliasOf, isShiftedTime } from './result-change.ts';

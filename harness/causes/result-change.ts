@@ -1,7 +1,7 @@
 /** Compares the results of one statement in two runs, and describes results by the part that matters. */
 
-import { msOfTime } from '../../checkers/serial/times.ts';
 import { displayList, plural, truncate } from '../../history/display.ts';
+import { msOfTime } from '../../races/serial/times.ts';
 import { shortened } from '../recording/program-steps.ts';
 import type { ApplicationStep } from './application-trace.ts';
 import { hasFailed, isCommit, ranked } from './statements.ts';

@@ -1,8 +1,8 @@
 /** Answers questions about the statements of one run. */
 
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
-import { conflicts, overlaps } from '../races/access.ts';
 import { type SqlEffect, sqlEffectOf } from '../sql/sql-effect.ts';
+import { conflicts, overlaps } from '../statements/access.ts';
 import type { DecodedRequest, RedisRequest } from '../statements/decoded-request.ts';
 import type { ApplicationStep } from './application-trace.ts';
 

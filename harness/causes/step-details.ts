@@ -1,10 +1,10 @@
 /** Copies what the simulator has recorded about a step into an application's step, and masks that for output. */
 
 import { nsPerMs } from '../../history/time-units.ts';
-import type { Access } from '../races/access.ts';
 import { noteOf, type ProgramStep } from '../recording/program-steps.ts';
 import { isCredentialName } from '../secrets/credential-names.ts';
 import { maskCredentials, secretMask, withOutputMasked } from '../secrets/secrets.ts';
+import type { Access } from '../statements/access.ts';
 import type { ApplicationStep } from './application-trace.ts';
 import { sourceOf } from './calling-frames.ts';
 

@@ -3,7 +3,7 @@
  * finding, and any error of another class, except a BadInput, is ftest's own.
  */
 import { displayText, truncate } from '../../history/display.ts';
-import type { FailedStart } from '../harvest/suite-server.ts';
+import type { FailedStart } from '../../races/model/harvest/suite-server.ts';
 import { SpecError } from '../spec/spec.ts';
 import { BadInput } from './bad-input.ts';
 import { locationOf, reasonOf } from './error-location.ts';

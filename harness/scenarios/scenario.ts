@@ -4,8 +4,8 @@
  * for any other error.
  */
 
+import type { TrialReport } from '../../races/model/trial.ts';
 import { specOptions } from '../options/spec-options.ts';
-import type { TrialReport } from '../races/trial.ts';
 import { readTimedFault } from '../schedule/fault-syntax.ts';
 import { capabilitiesOf } from '../spec/capabilities.ts';
 import type { Fault } from '../spec/fault.ts';

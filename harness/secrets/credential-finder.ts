@@ -1,9 +1,9 @@
 /** Finds the credentials in an application's traffic and data, so that they can be masked wherever they reappear. */
 
-import { type HttpMessage, headerOf, textOf } from '../races/http-messages.ts';
 import type { ProgramStep } from '../recording/program-steps.ts';
 import { contentOf, isString } from '../sql/sql-tokens.ts';
 import type { DecodedRequest, ExactValue, HttpCall, RedisRequest, SqlRequest } from '../statements/decoded-request.ts';
+import { type HttpMessage, headerOf, textOf } from '../statements/http-messages.ts';
 import { orUndefined } from '../support/or-undefined.ts';
 import { cachedByText } from '../support/text-cache.ts';
 import { comparedValuesOf } from './compared-values.ts';

@@ -1,8 +1,8 @@
 /** The JSON form of a test, as stored in test.json and sent to workers. */
 
+import type { Trial } from '../../races/model/trial.ts';
 import type { Intervention } from '../causes/intervention.ts';
 import { BadInput } from '../diagnostics/bad-input.ts';
-import type { Trial } from '../races/trial.ts';
 import { orUndefined } from '../support/or-undefined.ts';
 
 /** The largest seed. The smallest is 0. */

@@ -1,8 +1,8 @@
 import { beforeAll, expect, test } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
-import { AccessReader } from '../races/access.ts';
 import { maskCredentials } from '../secrets/secrets.ts';
 import { maskMysqlError, statementText } from '../secrets/sql-secrets.ts';
+import { AccessReader } from '../statements/access.ts';
 import { SqlFootprints } from '../statements/sql-footprint.ts';
 import { mysqlStatementsOf } from './mysql-statements.ts';
 import { inStandardNotation } from './mysql-syntax.ts';

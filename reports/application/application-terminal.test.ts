@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { quoteLog } from '../../harness/diagnostics/log-tail.ts';
+import { renderRace } from '../../races/report/races-terminal.ts';
 import { renderHtml } from '../html/html.ts';
-import { renderRace } from '../races/races-terminal.ts';
 import { ProgressTracker, progressLine } from '../terminal/progress.ts';
 import { describeSearch, describeSpeed } from '../terminal/search-progress.ts';
 import { renderSummary } from '../terminal/terminal.ts';

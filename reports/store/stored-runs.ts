@@ -7,9 +7,9 @@ import type { Activity } from '../../harness/results/activity.ts';
 import { type Results, resultsWithBothNames } from '../../harness/results/results.ts';
 import { describeNemeses, hasFaults } from '../../harness/spec/spec.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
+import { readSearch, type StoredSearch } from '../../races/report/stored-search.ts';
 import { describeVerdict } from '../explain/verdict.ts';
 import { findHistory, isStoredSearch, type RunOrigin } from './recorded-run.ts';
-import { readSearch, type StoredSearch } from './stored-search.ts';
 
 /** A run's verdict. Without one, it is `running` while its history is still growing and `ended` afterward. */
 export type RunState = `${Validity}` | 'running' | 'ended';

@@ -1,9 +1,9 @@
 /** Fixed results of a search for races: two deposits, of which one is lost. */
 
 import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
-import { Gaps } from '../../harness/races/gaps.ts';
-import type { RaceFinding, RacePair, RaceSearchResults } from '../../harness/races/results.ts';
-import type { StoredSearch } from '../store/stored-search.ts';
+import { Gaps } from '../../races/model/gaps.ts';
+import type { RaceFinding, RacePair, RaceSearchResults } from '../../races/model/results.ts';
+import type { StoredSearch } from '../../races/report/stored-search.ts';
 
 export const deposit = 'POST /accounts/:id/deposits';
 

@@ -5,8 +5,8 @@ import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import { cronNodeOf } from '../../harness/systems/background-work.ts';
 import type { ContainerPlan } from '../../harness/systems/container-system.ts';
 import { truncate } from '../../history/display.ts';
+import type { CronCommands, CronRun } from '../../races/trial/setting.ts';
 import type { Sandbox } from '../pods/sandbox.ts';
-import type { CronCommands, CronRun } from '../races/setting.ts';
 
 const lineLengthMax = 200;
 /** The frames of a stack trace may follow it. */

@@ -22,7 +22,7 @@ import {
 import type { PreparedData } from '../../harness/systems/databases.ts';
 import { tlsFilesBeside } from '../../harness/systems/tls.ts';
 import { displayText } from '../../history/display.ts';
-import type { GeneratedFile } from '../harvest/generated-files.ts';
+import type { GeneratedFile } from '../../races/harvest/generated-files.ts';
 import type { Sandbox } from '../pods/sandbox.ts';
 import { withTimeout } from '../with-timeout.ts';
 import { CommandOutput } from './command-output.ts';

@@ -2,9 +2,9 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
-import { type HttpMessage, textOf } from '../../harness/races/http-messages.ts';
 import type { Hold } from '../../harness/scenarios/hold.ts';
 import type { ScenarioContext } from '../../harness/scenarios/scenario.ts';
+import { type HttpMessage, textOf } from '../../harness/statements/http-messages.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { truncate } from '../../history/display.ts';
 import { isNetworkError, StillFailing, TestError } from '../scenarios/errors.ts';

@@ -1,9 +1,9 @@
 /** Extracts the parts of a response that `races` compares. */
 
-import type { Json, Reply, ReplyKind } from '../../checkers/serial/outcome.ts';
-import { graphqlOperationOf, graphqlReplyKindOf } from '../../harness/races/graphql.ts';
-import { type HttpRequest, type HttpResponse, jsonOf, textOf } from '../../harness/races/http-messages.ts';
+import { graphqlOperationOf, graphqlReplyKindOf } from '../../harness/statements/graphql.ts';
+import { type HttpRequest, type HttpResponse, jsonOf, textOf } from '../../harness/statements/http-messages.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import type { Json, Reply, ReplyKind } from '../../races/serial/outcome.ts';
 
 /** With real processes, the port differs between runs. */
 const ownOrigin = /(?:https?:\/\/|https?%3A%2F%2F)(?:localhost|127\.0\.0\.1)(?:(?::|%3A)\d+)?/gi;

@@ -1,7 +1,7 @@
 /** Compares the results of a search with the truth about one of its services. */
 
-import { isWarning, type RaceGap } from '../../../harness/races/gaps.ts';
-import type { RaceResults } from '../../../harness/races/verdict.ts';
+import { isWarning, type RaceGap } from '../../../races/model/gaps.ts';
+import type { RaceResults } from '../../../races/model/verdict.ts';
 import { type AnyDesign, isWorkflow } from './designs.ts';
 
 export const grades = [

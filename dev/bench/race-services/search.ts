@@ -3,7 +3,7 @@
 import { mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import type { RaceResults } from '../../../harness/races/verdict.ts';
+import type { RaceResults } from '../../../races/model/verdict.ts';
 import { root } from '../measured.ts';
 import { requestOf, serviceOf } from './application.ts';
 import { type AnyDesign, isWorkflow } from './designs.ts';

@@ -2,10 +2,10 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { errorWith, mentioning } from '../../../dev/testing/error-with.ts';
 import { specOptions } from '../../../harness/options/spec-options.ts';
-import { entry, harText } from '../../../harness/races/har/testing/entries.ts';
 import { defineScenario, defineTarget, run } from '../../../index.ts';
+import { prepareRaces } from '../../../races/command/raced-tests.ts';
+import { entry, harText } from '../../../races/model/har/testing/entries.ts';
 import { canSimulate, folderWith } from '../../../targets/real/databases/testing/target.ts';
-import { prepareRaces } from '../../races/raced-tests.ts';
 import { prepareTest } from '../prepare-test.ts';
 import { newestCertificateOf } from './target-certificates.ts';
 

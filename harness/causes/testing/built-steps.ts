@@ -1,7 +1,7 @@
 /** Builds the steps of an application's run, so that a test of a cause needs no simulator. */
 
-import { AccessReader } from '../../races/access.ts';
 import { loadSqlParser } from '../../sql/sql-parser.ts';
+import { AccessReader } from '../../statements/access.ts';
 import type { ApplicationStep } from '../application-trace.ts';
 import type { ChangedRun } from '../intervention.ts';
 import { accessOf } from '../step-details.ts';

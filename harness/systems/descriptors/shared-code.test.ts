@@ -13,7 +13,7 @@ const ownFileOrTest = new RegExp(`${kinds}|/testing/|\\.test\\.ts$`);
 const narrowing = /\b(?:request|decoded)\??\.protocol [=!]== '\w+'/g;
 
 /** The files that still compare a kind. Do not add to them. */
-const exceptions = ['explore/races/test-requests.ts'];
+const exceptions = ['races/search/test-requests.ts'];
 
 test("shared code asks a database's descriptor instead of testing its kind", () => {
   const paths = folders

@@ -1,11 +1,11 @@
 /** Executes a test of ordinary Node.js programs on this thread. */
 
 import { specOptions } from '../../../harness/options/spec-options.ts';
-import type { Trial } from '../../../harness/races/trial.ts';
 import type { Execution, Session } from '../../../harness/run/interfaces.ts';
 import { isClusterFile } from '../../../harness/spec/cluster-file-name.ts';
 import { loadSqlParser } from '../../../harness/sql/sql-parser.ts';
-import { recordingOf } from '../../races/sources/har.ts';
+import type { Trial } from '../../../races/model/trial.ts';
+import { recordingOf } from '../../../races/trial/sources/har.ts';
 import { withImageFolder } from '../linux/checkpoint/image-folder.ts';
 import type { SharedBoot } from '../linux/checkpoint/shared-boot.ts';
 import type { FunctionTracker } from '../linux/functions/function-tracker.ts';

@@ -1,8 +1,8 @@
 /** The simulated machines, and the incarnations of the programs that run on them. */
 import { AsyncResource } from 'node:async_hooks';
-import type { BoundAddress } from '../../../harness/harvest/suite-server.ts';
 import type { Random } from '../../../harness/support/random.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
+import type { BoundAddress } from '../../../races/model/harvest/suite-server.ts';
 import { type Attachment, isInSubnet, type Subnet } from '../../pods/attachments.ts';
 import { NodeClock } from '../timed/clock.ts';
 import { clientLatency } from '../timed/latency.ts';

@@ -4,13 +4,13 @@
  */
 
 import { type SpecOptions, specOptions } from '../../../../harness/options/spec-options.ts';
-import { checkpointsOf } from '../../../../harness/races/trial-checkpoints.ts';
 import { type RunCost, sourceFileCost } from '../../../../harness/run/boot-plan.ts';
 import type { Completion } from '../../../../harness/run/interfaces.ts';
 import { isFaultOp } from '../../../../harness/spec/fault.ts';
 import type { TestSpec } from '../../../../harness/spec/spec.ts';
 import type { Op } from '../../../../history/op.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
+import { checkpointsOf } from '../../../../races/model/trial-checkpoints.ts';
 import { statOf } from '../../../disk/file-tree.ts';
 import { branchKernels, type Kernels, kernelsOf, passCheckpoint } from '../../linux/kernel.ts';
 import { runAs } from '../../machine/running.ts';

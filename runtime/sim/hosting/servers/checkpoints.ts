@@ -2,9 +2,9 @@
 
 import { createHash, randomUUID } from 'node:crypto';
 import { isSupervised, specOptions } from '../../../../harness/options/spec-options.ts';
-import type { Trial } from '../../../../harness/races/trial.ts';
-import { checkpointsOf, type TrialCheckpoint } from '../../../../harness/races/trial-checkpoints.ts';
 import type { Execution, Session } from '../../../../harness/run/interfaces.ts';
+import type { Trial } from '../../../../races/model/trial.ts';
+import { checkpointsOf, type TrialCheckpoint } from '../../../../races/model/trial-checkpoints.ts';
 import { needsDiskModel } from '../../../disk/node-disk.ts';
 import { Checkpoint, chainLimitsOf } from '../../linux/checkpoint/checkpoint.ts';
 import { BootAgain, routeAlong, SharedBoot } from '../../linux/checkpoint/shared-boot.ts';

@@ -5,10 +5,10 @@
  */
 
 import type { Exclusion, FewerFaults, Intervention, Section } from '../../../../harness/causes/intervention.ts';
-import { type Access, AccessReader } from '../../../../harness/races/access.ts';
 import type { ProgramStep } from '../../../../harness/recording/program-steps.ts';
 import type { Completion } from '../../../../harness/run/interfaces.ts';
 import { isFaultOp } from '../../../../harness/spec/fault.ts';
+import { type Access, AccessReader } from '../../../../harness/statements/access.ts';
 import type { Op } from '../../../../history/op.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import { beginsFault } from '../../../../node-contract/fault.ts';

@@ -6,7 +6,7 @@ import { SpecError } from '../../../../harness/spec/spec.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
 import { type NodeCommand, nodeCommandOf, scriptCommandOf } from '../../../../harness/systems/node-command.ts';
-import { refuseGeneratedModule } from '../../../harvest/generated-files.ts';
+import { refuseGeneratedModule } from '../../../../races/harvest/generated-files.ts';
 import { filesToWrite } from '../../../servers/planned-files.ts';
 import { user } from '../../machine/facts.ts';
 import { settingsOf } from '../../nodejs/programs/node-options.ts';

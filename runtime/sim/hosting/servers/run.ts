@@ -17,6 +17,7 @@ import { type ContainerSystem, mainPortOf } from '../../../../harness/systems/co
 import { databaseOfNode } from '../../../../harness/systems/databases.ts';
 import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
 import type { Op } from '../../../../history/op.ts';
+import { failedStartOf } from '../../../../races/harvest/server/harvest-network.ts';
 import { Observer } from '../../../cluster/observer.ts';
 import type { StackSystem } from '../../../compose/stack.ts';
 import { PodCluster } from '../../../pods/cluster.ts';
@@ -36,7 +37,6 @@ import { SimulatedStackNodes } from '../stacks/stack-nodes.ts';
 import { Boot } from './boot.ts';
 import { ClusterWatcher } from './cluster-watcher.ts';
 import { frozenNodesOf } from './frozen-nodes.ts';
-import { failedStartOf } from './harvest-network.ts';
 import { imitationWarnings } from './imitations.ts';
 import { intervenerOf } from './interventions.ts';
 import { SimulatedMachines } from './machines.ts';

@@ -10,7 +10,7 @@ import type { HalfOpenConnection } from '../../../../harness/results/half-open.t
 import { SpecError } from '../../../../harness/spec/spec.ts';
 import { implicitTlsPorts } from '../../../../harness/systems/stand-ins.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
-import type { LoginRewriter } from '../../../harvest/logins/login-rewriters.ts';
+import type { LoginRewriter } from '../../../../races/harvest/logins/login-rewriters.ts';
 import { isSslRequest } from '../../../protocols/postgres.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import { isClientHello, TlsTerminator } from '../tls/terminator.ts';

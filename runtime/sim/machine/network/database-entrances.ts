@@ -3,10 +3,10 @@
  * settings then need not be the target's.
  */
 
-import type { SuiteDatabase } from '../../../../harness/harvest/suite-server.ts';
 import { protocolOfUrl } from '../../../../harness/systems/databases.ts';
-import { chooseLogin, loginOfUrl } from '../../../harvest/logins/login-choice.ts';
-import { type LoginRewriter, loginRewriters } from '../../../harvest/logins/login-rewriters.ts';
+import { chooseLogin, loginOfUrl } from '../../../../races/harvest/logins/login-choice.ts';
+import { type LoginRewriter, loginRewriters } from '../../../../races/harvest/logins/login-rewriters.ts';
+import type { SuiteDatabase } from '../../../../races/model/harvest/suite-server.ts';
 import type { Machine } from '../incarnation.ts';
 
 export class DatabaseEntrance {

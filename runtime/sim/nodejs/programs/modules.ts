@@ -5,7 +5,7 @@ import { dirname, extname, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { SpecError } from '../../../../harness/spec/spec.ts';
-import { refuseGeneratedModule } from '../../../harvest/generated-files.ts';
+import { refuseGeneratedModule } from '../../../../races/harvest/generated-files.ts';
 import { refuse } from '../../machine/escapes.ts';
 import type { Incarnation } from '../../machine/incarnation.ts';
 import { runAs, type Untyped } from '../../machine/running.ts';

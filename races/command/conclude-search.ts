@@ -1,0 +1,127 @@
+/** Gives a search for races its verdict, and writes its files. */
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type GivenOptions, withDefaults } from '../../engine/options/table.ts';
+import type { Session } from '../../engine/progress.ts';
+import { build, version } from '../../engine/version.ts';
+import { shellWord } from '../../harness/diagnostics/shell-word.ts';
+import { maskSecrets } from '../../harness/secrets/secrets.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import { unnamedStack } from '../../harness/systems/stack.ts';
+import { locationsIn, readExcerpts } from '../../reports/explain/source-excerpts.ts';
+import { replaceFile } from '../../reports/store/store.ts';
+import { failedReplaysFile } from '../model/harvest/failed-replay.ts';
+import type { RaceSearchResults } from '../model/results.ts';
+import {
+  hasFailedTest,
+  isFailing,
+  type RaceResults,
+  type ReportedRace,
+  verdictOfRaces,
+  whyInconclusive,
+} from '../model/verdict.ts';
+import { formatFailedReplays } from '../report/failed-replays.ts';
+import { renderRacesJunit } from '../report/races-junit.ts';
+import { createSearchFolder, findingsFolder, writeSearch } from '../report/stored-search.ts';
+import { type AcceptedRaces, addAccepted, defaultAcceptedFile, staleEntries } from './accepted-file.ts';
+import { fileNamesOf, formatFindingFile, sourceOptionsOf, testOptionsIn } from './finding-file.ts';
+
+/** The input of a search. */
+export interface SearchOrigin extends Pick<RaceResults, 'runsAsProcesses' | 'runsInDocker' | 'images'> {
+  readonly spec: Pick<TestSpec, 'target' | 'runtime' | 'seed'>;
+  readonly given: GivenOptions<'races'>;
+  readonly accepted: AcceptedRaces;
+  /** Whether a part of the test was passed by value, so that no command line can name it. */
+  readonly isByValue: boolean;
+  readonly startedAt: Date;
+}
+
+export async function concludeSearch(
+  found: RaceSearchResults,
+  origin: SearchOrigin,
+  { signal, commandLine }: Pick<Session, 'signal' | 'commandLine'>,
+): Promise<RaceResults> {
+  const { spec, given } = origin;
+  const { store, source, junit } = withDefaults('races', given);
+  const startedAt = origin.startedAt.toISOString();
+  const folder = createSearchFolder(store, spec, startedAt);
+  const results = resultsOf(found, origin, folder, signal.aborted);
+  const { findings } = results;
+  for (const finding of findings) replaceFile(finding.file, formatFindingFile(spec.target, given, finding));
+  if (results.newlyAccepted > 0) addAccepted(results.acceptedFile, spec.target, findings);
+  const locations = findings.flatMap(({ steps }) => locationsIn(steps));
+  const search = {
+    versions: { ftest: version, ...(build && { build }), node: process.versions.node },
+    commandLine: maskSecrets(commandLine ?? results.reproduce ?? ''),
+    startedAt,
+    results,
+    excerpts: source ? readExcerpts(locations) : {},
+  };
+  writeSearch(folder, search);
+  if (results.failedReplays) replaceFile(join(folder, failedReplaysFile), formatFailedReplays(results.failedReplays));
+  const xml = renderRacesJunit(results);
+  replaceFile(join(folder, 'junit.xml'), xml);
+  if (junit !== undefined) writeFileSync(junit, xml);
+  if (results.report !== null) {
+    const { renderRacesPage } = await import('../report/races-page.ts');
+    replaceFile(results.report, renderRacesPage(search));
+  }
+  return results;
+}
+
+function resultsOf(found: RaceSearchResults, origin: SearchOrigin, folder: string, interrupted: boolean): RaceResults {
+  const { spec, given, accepted, isByValue, startedAt } = origin;
+  const names = fileNamesOf(found.findings);
+  const findings = found.findings.map((finding, index): ReportedRace => {
+    const file = join(folder, findingsFolder, names[index]!);
+    const fails = !given.accept && isFailing(finding.kind, given.strict);
+    const { test, harvest } = sourceOptionsOf(given, finding);
+    return { ...finding, fails, file, replay: isByValue ? null : replayCommandOf(file, { test, harvest }) };
+  });
+  const search = {
+    ...found,
+    findings,
+    interrupted,
+    hasExplicitLimit: given.forMs !== undefined,
+    ...(given.minTested !== undefined && { minTested: given.minTested }),
+    newlyAccepted: given.accept ? findings.length : 0,
+  };
+  const isComplete = given.workload === undefined && !hasFailedTest(search) && whyInconclusive(search) === undefined;
+  return {
+    ...verdictOfRaces(search),
+    target: spec.target,
+    runtime: spec.runtime,
+    seed: spec.seed,
+    ...search,
+    runsAsProcesses: origin.runsAsProcesses,
+    ...(origin.images && { runsInDocker: origin.runsInDocker, images: origin.images }),
+    acceptedFile: given.acceptedFile ?? defaultAcceptedFile,
+    stale: staleEntries(accepted.entries, found, isComplete),
+    ignored: accepted.ignore,
+    reproduce: isByValue ? null : searchCommandOf(origin),
+    store: folder,
+    report: given.report === false ? null : join(folder, 'index.html'),
+    wallMs: Date.now() - startedAt.getTime(),
+  };
+}
+
+const flagsOf = (options: GivenOptions<'races'>): readonly string[] =>
+  testOptionsIn(options).map(([name, value]) =>
+    value === true ? `--${name}` : `--${name} ${shellWord(String(value))}`,
+  );
+
+function searchCommandOf({ spec, given }: SearchOrigin): string {
+  const limit = given.forMs === undefined ? [] : [`--for ${given.forMs / 1000}`];
+  const floor = given.minTested === undefined ? [] : [`--min-tested ${given.minTested}`];
+  const stages = given.stages === undefined ? [] : [`--stages ${given.stages}`];
+  const flags = [...flagsOf(given), ...limit, ...stages, ...floor, `--seed ${spec.seed}`];
+  return [
+    'ftest races',
+    ...(spec.target === unnamedStack && given.compose ? [] : [shellWord(spec.target)]),
+    ...flags,
+  ].join(' ');
+}
+
+export const replayCommandOf = (file: string, options: GivenOptions<'races'>): string =>
+  ['ftest replay', shellWord(file), ...flagsOf(options)].join(' ');

@@ -1,0 +1,8 @@
+import type { Test } from '../../../harness/spec/resolved-test.ts';
+import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
+
+/** Whether the application has a role without clients, which may run the tasks that a suite runs inline. */
+export function hasWorkerRole({ roles = [] }: Test, { databases = {}, standIns = {} }: ContainerSystem): boolean {
+  const isOfApplication = (role: string): boolean => !Object.hasOwn(databases, role) && !Object.hasOwn(standIns, role);
+  return roles.some(({ role, nodes, hasClients }) => !hasClients && nodes.length > 0 && isOfApplication(role));
+}

@@ -1,0 +1,42 @@
+/**
+ * The points of a trial at which it can continue from a checkpoint, apart from the one before the test. Two trials share a
+ * checkpoint if their points up to it are the same. A trial makes a checkpoint at its last point, starting from the latest that has one.
+ */
+
+import { isWarm, warmPosition } from './harvest/case-positions.ts';
+import type { Experiment, Position, Trial } from './trial.ts';
+
+export interface TrialCheckpoint {
+  readonly name: string;
+  /** Whether so many trials pass it that it is also made on the way to a later one. */
+  readonly isCommon: boolean;
+}
+
+/** The number of requests that may write between two common checkpoints of a long test. */
+const requestsPerCommonCheckpoint = 50;
+
+/** Names the point just before a request of the test. */
+export const beforeRequest = (position: Position): string => String(position);
+
+/** Names the point after an experiment has sent so many of the requests that its second one needs. */
+export const afterSetUp = ({ position, setUp }: Experiment, count: number): string =>
+  [position, ...setUp.slice(0, count).map((replay) => replay.position)].join(' ');
+
+function earlierPointsOf([unsafe, safe]: Position): readonly TrialCheckpoint[] {
+  return Array.from({ length: safe === 0 ? unsafe - 1 : unsafe }, (_, index) => ({
+    name: beforeRequest([index + 1, 0]),
+    isCommon: (index + 1) % requestsPerCommonCheckpoint === 0,
+  }));
+}
+
+export function checkpointsOf({ experiment, source }: Trial): readonly TrialCheckpoint[] {
+  if (experiment === undefined) return [];
+  const { position, setUp, isRare, jobs } = experiment;
+  const own = { name: beforeRequest(position), isCommon: false };
+  const ofSetUp =
+    isRare || jobs ? [] : setUp.map((_, index) => ({ name: afterSetUp(experiment, index + 1), isCommon: false }));
+  if (source.kind !== 'harvest') return [...earlierPointsOf(position), own, ...ofSetUp];
+  const warm = isWarm(experiment) ? [{ name: beforeRequest(warmPosition), isCommon: true }] : [];
+  // A case is quickly loaded, so its own checkpoint pays only if many runs use it.
+  return isRare ? warm : [...warm, own, ...ofSetUp];
+}

@@ -1,0 +1,52 @@
+/** Reports the progress of `ftest races`: as a live view on a terminal, or as periodic lines elsewhere. */
+
+import { plural } from '../../history/display.ts';
+import type { Display } from '../../reports/terminal/progress.ts';
+import type { RaceCounts } from '../model/results.ts';
+import { describeTested } from './races-text.ts';
+
+export interface RacesSnapshot {
+  /** Undefined until a test has been recorded. */
+  readonly counts: RaceCounts | undefined;
+  readonly elapsedMs: number;
+  readonly remainingMs?: number | undefined;
+}
+
+const lineEveryMs = 10_000;
+
+const describeSource = ({ requests, routesHarvested, routesReplayed }: RaceCounts): string =>
+  routesHarvested === undefined
+    ? plural(requests, 'request')
+    : `${routesReplayed} of ${plural(routesHarvested, 'route')} replayed`;
+
+export const describeProgress = ({ counts }: RacesSnapshot): string =>
+  counts === undefined || counts.requests === 0
+    ? 'starting the application and recording the tests'
+    : `${describeSource(counts)}; tested ${describeTested(counts)}`;
+
+/** Returns the elapsed time, and any estimate of the rest. That is rounded up, so that it does not flicker. */
+export function describeTime({ elapsedMs, remainingMs }: RacesSnapshot): string {
+  const elapsed = `${Math.round(elapsedMs / 1000)} s`;
+  if (remainingMs === undefined) return elapsed;
+  if (remainingMs === 0) return `${elapsed}, finishing`;
+  const rest =
+    remainingMs > 90_000 ? `${Math.ceil(remainingMs / 60_000)} min` : `${10 * Math.ceil(remainingMs / 10_000)} s`;
+  return `${elapsed}, about ${rest} left`;
+}
+
+export async function startRacesDisplay(
+  stream: NodeJS.WriteStream,
+  isInteractive: boolean,
+): Promise<Display<RacesSnapshot>> {
+  if (isInteractive) return (await import('./live-races.tsx')).startLiveRaces(stream);
+  let printedAtMs = 0;
+  return {
+    update(snapshot) {
+      if (snapshot.elapsedMs - printedAtMs < lineEveryMs) return;
+      printedAtMs = snapshot.elapsedMs;
+      stream.write(`${describeTime(snapshot)}: ${describeProgress(snapshot)}\n`);
+    },
+    print: (line) => stream.write(`${line}\n`),
+    stop() {},
+  };
+}
