@@ -38,9 +38,9 @@ export const recordedSearches = ['races/command/*.recorded.test.ts'];
 /** The files that start first in their project. */
 export const slowestFiles = [
   'cli/commands/clean.real-time.test.ts',
-  'cli/docker-docs.real-time.test.ts',
-  'cli/explore-cluster.native.test.ts',
-  'cli/stack.real-time.test.ts',
+  'dev/docs/docker-docs.real-time.test.ts',
+  'engine/explore/explore-cluster.native.test.ts',
+  'runtime/real/compose/stack.real-time.test.ts',
   'races/command/harvest.native.test.ts',
   'races/command/harvest-server.native.test.ts',
   'races/command/harvest-workers.native.test.ts',

@@ -6,7 +6,7 @@ import { prepareTest } from '../spec/prepare-test.ts';
 import { answer } from './worker-requests.ts';
 
 test.skipIf(!hasPython)('an attempt to shrink programs includes the schedule of its failing run', async () => {
-  const config = fileURLToPath(new URL('../../cli/testing/slow-boot/ftest.config.ts', import.meta.url));
+  const config = fileURLToPath(new URL('../simulator/testing/slow-boot/ftest.config.ts', import.meta.url));
   const options = { target: 'counter', config, runtime: 'sim', workload: 'increments', nemesis: ['pause'], seed: 2 };
   const { spec, registry } = await prepareTest('test', { ...options, nemesisIntervalMs: 5, timeLimitMs: 50 });
   const job = { spec, runs: 15, before: 0, skipsLines: true };

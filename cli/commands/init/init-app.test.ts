@@ -1,4 +1,4 @@
-/** cli/docs.long.test.ts runs the generated files, in the tutorial for applications. */
+/** dev/docs/commands.long.test.ts runs the generated files, in the tutorial for applications. */
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
