@@ -7,6 +7,7 @@
  *     const verdict = check(await readHistory('history.edn'), { workload: 'cas-register' })
  */
 
+export type { Verb } from './application/statements/footprint.ts';
 export type { Validity, Verdict } from './checkers/checker.ts';
 export type { KeyFailure, LinearizableVerdict, Linearization } from './checkers/linearizable/evidence.ts';
 export { defineModel, illegal, type ModelDefinition, type ObservedCall } from './checkers/models/define-model.ts';
@@ -56,6 +57,7 @@ export type { ShardResults } from './engine/runs/shard.ts';
 export type { NearMiss } from './explore/runs/near-misses.ts';
 export type { HitRate } from './explore/shrink/shrink-by-repetition.ts';
 export { BadInput, type BadInputCode } from './harness/diagnostics/bad-input.ts';
+export type { StatementError, StatementResult } from './harness/recording/decoded-request.ts';
 export type { Load } from './harness/results/load.ts';
 export type { Results, RunsResults } from './harness/results/results.ts';
 export type { RunOutcome } from './harness/run/run.ts';
@@ -66,22 +68,6 @@ export type { SecretNames } from './harness/secrets/credential-names.ts';
 export type { Fault, FaultName } from './harness/spec/fault.ts';
 export { SpecError, type TestSpec } from './harness/spec/spec.ts';
 export type { Nemesis, Workload } from './harness/spec/test-parts.ts';
-export type { StatementError, StatementResult } from './harness/statements/decoded-request.ts';
-export type { Verb } from './harness/statements/footprint.ts';
-export type {
-  ClientSetting,
-  ContainerPlan,
-  ContainerSystem,
-  CronCommand,
-  Endpoint,
-  ImageSource,
-  MachineProgram,
-  MemberStatus,
-  Placement,
-  PlanInput,
-  SystemClient,
-  SystemOperation,
-} from './harness/systems/container-system.ts';
 export type {
   Database,
   DatabaseOrigin,
@@ -98,6 +84,20 @@ export type {
   FaultDefinitions,
 } from './harness/systems/external-cluster.ts';
 export { type HttpAnswer, HttpClient, NoAnswer } from './harness/systems/http-client.ts';
+export type {
+  ClientSetting,
+  ContainerPlan,
+  ContainerSystem,
+  CronCommand,
+  Endpoint,
+  ImageSource,
+  MachineProgram,
+  MemberStatus,
+  Placement,
+  PlanInput,
+  SystemClient,
+  SystemOperation,
+} from './harness/systems/server-definition.ts';
 export type { StackDefinition, StackSettings } from './harness/systems/stack.ts';
 export type { Mail, StandIn, StandInCall } from './harness/systems/stand-ins.ts';
 export type { Credentials, TlsFiles } from './harness/systems/tls.ts';

@@ -7,7 +7,7 @@ import type { CountingExpect } from './engine/test-runners/expectations.ts';
 import { intoSandbox, loadOutside } from './engine/test-runners/jest-sandbox.ts';
 import type { TestFunctions } from './engine/test-runners/test-functions.ts';
 import type { Scenario } from './harness/scenarios/scenario.ts';
-import type { ContainerSystem } from './harness/systems/container-system.ts';
+import type { ContainerSystem } from './harness/systems/server-definition.ts';
 
 export type { FaultTest, ScenarioTest } from './engine/test-runners/test-functions.ts';
 

@@ -2,10 +2,10 @@
 
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { type CustomParts, withCustomParts } from '../harness/run/custom-parts.ts';
 import type { Announce } from '../harness/run/interfaces.ts';
+import type { Registry } from '../harness/run/resolved-test.ts';
 import { maskSecrets } from '../harness/secrets/secrets.ts';
-import { type CustomParts, withCustomParts } from '../harness/spec/custom-parts.ts';
-import type { Registry } from '../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../harness/spec/spec.ts';
 import { indexTargets, type RegisteredSystem } from '../harness/systems/target-kind.ts';
 import { nemeses } from '../nemesis/index.ts';

@@ -18,7 +18,7 @@ import { Search } from '../checkers/linearizable/search.ts';
 import { noCalls } from '../checkers/models/calls.ts';
 import { createModel } from '../checkers/models/index.ts';
 import { modelByKey } from '../checkers/models/initial-values.ts';
-import { startPool } from '../harness/support/worker-pool.ts';
+import { startPool } from '../harness/run/worker-pool.ts';
 import type { History } from '../history/history.ts';
 import type { Value } from '../history/value.ts';
 import { assertHeapBelow } from './check-abandoned.ts';

@@ -2,7 +2,7 @@
 import { checkBySearch } from '../checkers/linearizable/check-object.ts';
 import { Search } from '../checkers/linearizable/search.ts';
 import { createModel } from '../checkers/models/index.ts';
-import { serveJobs } from '../harness/support/worker-pool.ts';
+import { serveJobs } from '../harness/run/worker-pool.ts';
 import { unpackCalls, unpackOptions } from './packed-calls.ts';
 import type { CheckJob, CheckReply } from './parallel.ts';
 

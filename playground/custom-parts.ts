@@ -1,5 +1,5 @@
 /** Loads the custom targets, workloads, and nemeses that `ftest playground` embeds in the page. */
-import type { CustomParts } from '../harness/spec/custom-parts.ts';
+import type { CustomParts } from '../harness/run/custom-parts.ts';
 import * as library from './library.ts';
 
 interface CustomCode {

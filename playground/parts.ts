@@ -1,6 +1,6 @@
 /** The playground's registry: the simulator, plus the built-in and custom targets, workloads, and nemeses. */
 
-import { withCustomParts } from '../harness/spec/custom-parts.ts';
+import { withCustomParts } from '../harness/run/custom-parts.ts';
 import { indexTargets } from '../harness/systems/target-kind.ts';
 import { nemeses } from '../nemesis/index.ts';
 import { services } from '../node-contract/services/index.ts';

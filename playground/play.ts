@@ -1,7 +1,7 @@
 /** The playground's model: a recorded run, the user's position in it, and the changes applied to it. */
 
+import { scheduleOf } from '../harness/results/schedule-of.ts';
 import { secondsOf, writeFault } from '../harness/schedule/fault-syntax.ts';
-import { scheduleOf } from '../harness/schedule/schedule-of.ts';
 import { type Step, writeStep } from '../harness/schedule/step-syntax.ts';
 import type { Fault, Link } from '../harness/spec/fault.ts';
 import type { TestSpec } from '../harness/spec/spec.ts';

@@ -2,8 +2,8 @@
 
 import { type RecordedSchedule, ScheduleRecorder } from '../explore/shrink/recorded-schedule.ts';
 import type { Delivery } from '../harness/recording/trace.ts';
+import { resolveTest, type Test } from '../harness/run/resolved-test.ts';
 import { type RunOutcome, runTest } from '../harness/run/run.ts';
-import { resolveTest, type Test } from '../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../harness/spec/spec.ts';
 import type { Op } from '../history/op.ts';
 import type { Message } from '../node-contract/message.ts';

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, statSync } from 'node:fs';
 import { delimiter, isAbsolute, join } from 'node:path';
 import { RuntimeFailed } from '../harness/diagnostics/failures.ts';
-import { type ContainerPlan, type Installation, installInstructions } from '../harness/systems/container-system.ts';
+import { type ContainerPlan, type Installation, installInstructions } from '../harness/systems/server-definition.ts';
 import { isOlder, versionIn } from '../harness/systems/version-numbers.ts';
 
 /** Looks for a program at its absolute path, or on PATH and in the sbin folders. Returns undefined if it is not installed. */

@@ -4,8 +4,8 @@
  * the nodes that believe they are the leader, or to any node if the system allows that.
  */
 
+import { nodeSystemOf, type Test } from '../harness/run/resolved-test.ts';
 import type { Fault } from '../harness/spec/fault.ts';
-import { nodeSystemOf, type Test } from '../harness/spec/resolved-test.ts';
 import type { Body, Message } from '../node-contract/message.ts';
 import type { Description } from '../node-contract/node.ts';
 import type { Membership } from '../node-contract/system.ts';

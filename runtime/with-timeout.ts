@@ -1,6 +1,6 @@
 /** Calls a target's callbacks with a timeout, because their promises may never settle. */
 
-import { isError } from '../harness/support/any-realm.ts';
+import { isError } from '../harness/diagnostics/any-realm.ts';
 
 /** Calls `call`. If it has not settled after `limitMs`, aborts its signal and rejects. */
 export async function withTimeout<Answer>(

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import { createRegistry } from '../../engine/registry.ts';
 import { defaultSpec, nodeIdsOf } from '../../harness/spec/spec.ts';
-import { defaultNodeCountOf, untestedWarnings } from '../../harness/systems/container-system.ts';
 import { guaranteesOf } from '../../harness/systems/guarantees.ts';
+import { defaultNodeCountOf, untestedWarnings } from '../../harness/systems/server-definition.ts';
 import { faultsOf, hosts } from '../../runtime/testing/fault-support.ts';
 import { ftestHere } from '../testing/here.ts';
 

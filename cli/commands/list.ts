@@ -1,7 +1,7 @@
 /** `ftest list`: prints one line for each entry, or the details of the entries that a name selects. */
 
+import { list, type Row } from '../../engine/catalog/list.ts';
 import { type ListKind, listKinds } from '../../engine/command-names.ts';
-import { list, type Row } from '../../engine/list.ts';
 import type { Options } from '../../engine/options/table.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { oneOf } from '../../harness/options/value-types.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { registryOf } from '../../engine/config/config.ts';
 import type { Options } from '../../engine/options/table.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { resolveTest } from '../../harness/spec/resolved-test.ts';
+import { resolveTest } from '../../harness/run/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { renderPlayground, whyNotPlayable } from '../../reports/server/playground-page.ts';
 import { readRun } from '../../reports/store/recorded-run.ts';

@@ -1,5 +1,5 @@
-import { work } from '../../engine/fleet/worker.ts';
 import type { Options } from '../../engine/options/table.ts';
+import { work } from '../../engine/workers/queue-worker.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { onInterrupt } from '../terminal/interrupt.ts';
 import { printProgress } from '../terminal/output.ts';

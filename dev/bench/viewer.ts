@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Browser } from 'playwright-core';
-import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
+import { loadSqlParser } from '../../application/sql/sql-parser.ts';
 import { renderHtml } from '../../reports/html/html.ts';
 import { laterSteps, sampleApplication, sampleSteps } from '../../reports/testing/sample-application.ts';
 

@@ -1,9 +1,9 @@
 /** The generated parts of the reference: commands, nemeses, workloads, services, models, and error codes. */
 
-import { list } from '../../engine/list.ts';
+import { list } from '../../engine/catalog/list.ts';
 import { errorCodeMeanings } from '../../harness/diagnostics/bad-input.ts';
+import type { Registry } from '../../harness/run/resolved-test.ts';
 import { type FieldSyntax, faultDescriptors, faultWording } from '../../harness/spec/fault.ts';
-import type { Registry } from '../../harness/spec/resolved-test.ts';
 import { defaultSpec, nodeIdsOf } from '../../harness/spec/spec.ts';
 import type { Workload } from '../../harness/spec/test-parts.ts';
 import { capitalize } from '../../history/display.ts';

@@ -34,7 +34,7 @@ const causes: Area = {
     ...sourcesIn('engine/explore', 'cluster-cause'),
     ...sourcesIn('explore/causes', 'cause-search', 'crash-window-search', 'unsynced-writes-search'),
     ...sourcesIn('races/search', 'race-cause', 'jobs/repetition-cause'),
-    ...sourcesIn('harness/causes', 'conflict', 'conflict-cause', 'crash-window', 'fault-cause'),
+    ...sourcesIn('application/causes', 'conflict', 'conflict-cause', 'crash-window', 'fault-cause'),
   ],
   tests: ['cause', 'experiments', '.recorded.'],
 };

@@ -44,8 +44,8 @@ const bundles = [
     ...'run explore races record shrink replay merge report scorecard open playground serve worker list doctor clean'
       .split(' ')
       .map((name) => `cli/commands/${name}.ts`),
-    'engine/runs/run-worker.ts',
-    'engine/explore/explore-worker.ts',
+    'engine/workers/run-worker.ts',
+    'engine/workers/explore-worker.ts',
     'engine/explore/real-worker.ts',
     'engine/simulator/worker.ts',
     'suite/command/suite-worker.ts',
@@ -266,7 +266,7 @@ async function buildPrograms() {
   await buildLauncher();
   await buildScript('cli/execute.ts', 'cli/check.cjs', onlyCheck);
   await buildScript('cli/execute.ts', 'cli/run.cjs', onlyRun);
-  await buildScript('engine/worker-jobs.ts', 'engine/worker-jobs.cjs', onlyRun);
+  await buildScript('engine/workers/worker-jobs.ts', 'engine/worker-jobs.cjs', onlyRun);
   await buildScript('engine/simulator/serve.ts', 'engine/simulator.cjs', onlySimulator);
   inputs.push(...(await bundleDocker(root, 'dist/vendor/docker.cjs')));
   await buildAssertions();

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { checkFieldNames, checkName } from '../../harness/diagnostics/definition-checks.ts';
 import type { Defined } from '../../harness/spec/former-names.ts';
-import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
 import { plansOf } from '../../harness/systems/validate-target.ts';
 import { parseClientLine, portAt } from '../../targets/real/cluster-file/client-line.ts';
 import { type ClusterClients, clientsOf } from '../../targets/real/cluster-file/clients.ts';

@@ -8,7 +8,7 @@ import { targetWithBothNames } from '../../harness/spec/former-names.ts';
 import { replaceableParts } from '../../harness/spec/replaceable-parts.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import type { Nemesis, Workload } from '../../harness/spec/test-parts.ts';
-import type { AnySystem } from '../../harness/systems/container-system.ts';
+import type { AnySystem } from '../../harness/systems/server-definition.ts';
 import type { ClusterDefinition } from '../../harness/systems/validate-cluster.ts';
 import type { TargetDefinition } from '../../harness/systems/validate-target.ts';
 import { checkableWorkloads } from '../../history-check/workloads.ts';

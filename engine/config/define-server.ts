@@ -1,5 +1,5 @@
 import type { Defined } from '../../harness/spec/former-names.ts';
-import type { ContainerSystem, PlanInput } from '../../harness/systems/container-system.ts';
+import type { ContainerSystem, PlanInput } from '../../harness/systems/server-definition.ts';
 import { completeTarget, type TargetDefinition } from '../../harness/systems/validate-target.ts';
 import { withDatabases } from '../../targets/real/databases/with-databases.ts';
 import { checkDefaultWorkload, checkGuarantees } from './define-target.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
 import { nemesisPartsWithBothNames } from '../../harness/spec/former-names.ts';
-import { clientsFindNodes } from '../../harness/systems/container-system.ts';
+import { clientsFindNodes } from '../../harness/systems/server-definition.ts';
 import {
   defineCluster,
   defineConfig,

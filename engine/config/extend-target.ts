@@ -3,8 +3,8 @@
 import { resolve } from 'node:path';
 import { type Defined, targetWithBothNames, withBothNames } from '../../harness/spec/former-names.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
-import type { ContainerPlan, ContainerSystem, Placement, PlanInput } from '../../harness/systems/container-system.ts';
 import { withProgramDir } from '../../harness/systems/program-dir.ts';
+import type { ContainerPlan, ContainerSystem, Placement, PlanInput } from '../../harness/systems/server-definition.ts';
 import type { TargetDefinition } from '../../harness/systems/validate-target.ts';
 import type { ServiceName } from '../../node-contract/service.ts';
 import { defineTarget } from './define-server.ts';

@@ -1,6 +1,6 @@
 /** Recognizes the sample code of `init` in a config file. The other templates have none, because they call the user's server. */
 import { createHash } from 'node:crypto';
-import { markAsTemplate } from '../../harness/spec/template-warnings.ts';
+import { markAsTemplate } from '../../harness/run/template-warnings.ts';
 import type { Config } from './define-config.ts';
 
 /** Each digest covers a file in cli/templates from `start` on. The tests of `init` fail if one is outdated. */

@@ -1,9 +1,9 @@
 /** The runs of a search that ended in an error instead of a verdict. The search goes on, and stores them afterwards. */
 import { getOrInsert } from '../../checkers/group-by.ts';
 import type { Abort, JobReport } from '../../explore/runs/job.ts';
-import { scheduleOf } from '../../harness/schedule/schedule-of.ts';
-import type { Registry } from '../../harness/spec/resolved-test.ts';
-import { unpackError } from '../../harness/support/worker-pool.ts';
+import { scheduleOf } from '../../harness/results/schedule-of.ts';
+import type { Registry } from '../../harness/run/resolved-test.ts';
+import { unpackError } from '../../harness/run/worker-pool.ts';
 import { parseHistory } from '../../history/read.ts';
 import { renderJunitError } from '../../reports/ci/junit.ts';
 import type { Session } from '../progress.ts';

@@ -22,7 +22,7 @@ import { limitationOf } from './known-limitation.ts';
 import type { Search } from './search.ts';
 import type { ShrinkResults } from './shrink.ts';
 import { storedCommandOf } from './shrink-finding.ts';
-import type { SkippedWorkload } from './workload-trials.ts';
+import type { SkippedWorkload } from './workload-checks.ts';
 
 /** A violation that `explore` found and stored. */
 export interface ExploreFinding extends ShrinkResults {

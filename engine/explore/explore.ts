@@ -28,7 +28,7 @@ import { realTimeMode } from './real-time-mode.ts';
 import { Search } from './search.ts';
 import { storedCommandOf } from './shrink-finding.ts';
 import { simulatedMode } from './simulated-mode.ts';
-import { describeSkipped, skippedWorkloads } from './workload-trials.ts';
+import { describeSkipped, skippedWorkloads } from './workload-checks.ts';
 
 /** The options of `ftest explore`. The search chooses the load and the faults at random, except for those given here. */
 export interface ExploreOptions<State, Config, B extends Body, D extends Description>

@@ -1,14 +1,14 @@
 /** Records the steps of a failing run, and derives its trace, its cause, and the additions to its headline. */
 
+import { registerCredentialsOf } from '../../application/credentials/credential-finder.ts';
+import { isSql } from '../../application/sql/short-sql.ts';
+import { loadSqlParser } from '../../application/sql/sql-parser.ts';
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
+import { maskedHistory } from '../../harness/results/run-secrets.ts';
 import type { Journal } from '../../harness/run/interfaces.ts';
+import type { Registry } from '../../harness/run/resolved-test.ts';
 import { readTimedStep } from '../../harness/schedule/step-syntax.ts';
-import { registerCredentialsOf } from '../../harness/secrets/credential-finder.ts';
-import { maskedHistory } from '../../harness/secrets/run-secrets.ts';
-import type { Registry } from '../../harness/spec/resolved-test.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
-import { isSql } from '../../harness/sql/short-sql.ts';
-import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
 import { broadcast } from '../../harness/support/broadcast.ts';
 import { plural } from '../../history/display.ts';
 import { isApplicationRun } from '../../reports/application/run-text.ts';

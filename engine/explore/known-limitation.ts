@@ -2,7 +2,7 @@
 
 import type { InconclusiveRun } from '../../explore/runs/job.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
-import type { Registry } from '../../harness/spec/resolved-test.ts';
+import type { Registry } from '../../harness/run/resolved-test.ts';
 import { guaranteesOf } from '../../harness/systems/guarantees.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { versionOf } from '../../harness/systems/versions.ts';

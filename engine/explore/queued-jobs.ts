@@ -6,7 +6,7 @@ import type { Searchers } from './search.ts';
 const queuedJobsMax = 32_768;
 
 export async function startQueuedJobs(url: string, perBlock: number, { emit }: Session): Promise<Searchers> {
-  const { startQueuePool } = await import('../fleet/queue-pool.ts');
+  const { startQueuePool } = await import('../queue/queue-pool.ts');
   const onWarning = (message: string): void => void emit({ type: 'warning', message });
   const pool = await startQueuePool({ url, task: 'jobs', perBlock, onWarning });
   return {

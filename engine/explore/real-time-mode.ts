@@ -26,7 +26,7 @@ const queuedGraceMs = 120_000;
 export async function realTimeMode(prepared: PreparedTest<'explore'>, session: Session): Promise<SearchMode> {
   const { spec, registry, isLocal, options, given, test } = prepared;
   const isQueued = options.queue !== undefined;
-  const queueRefusal = isQueued && (await import('../fleet/block.ts')).queueRefusalOf(spec);
+  const queueRefusal = isQueued && (await import('../queue/block.ts')).queueRefusalOf(spec);
   if (queueRefusal) throw SpecError.conflict(queueRefusal);
   const space = await realSpaceOf(prepared);
   const workers = new RealRuns(options.workers, isLocal ? registry : undefined);

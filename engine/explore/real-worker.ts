@@ -2,7 +2,7 @@
 
 import type { Job, JobReport } from '../../explore/runs/job.ts';
 import { failedJob, runRealJob } from '../../explore/runs/real-job.ts';
-import { replyFor, type WorkerReply } from '../../harness/support/worker-pool.ts';
+import { replyFor, type WorkerReply } from '../../harness/run/worker-pool.ts';
 import { registryOf } from '../config/config.ts';
 import { performUnwatched } from '../runs/perform.ts';
 

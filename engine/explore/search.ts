@@ -8,16 +8,16 @@ import { failedJob } from '../../explore/runs/real-job.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { WorkerEnded } from '../../harness/diagnostics/failures.ts';
 import { startUpChecker } from '../../harness/run/start-up.ts';
+import { packError, unpackError } from '../../harness/run/worker-pool.ts';
 import { withDeadline } from '../../harness/support/deadline.ts';
-import { packError, unpackError } from '../../harness/support/worker-pool.ts';
 import type { SearchSnapshot } from '../../reports/terminal/search-progress.ts';
 import type { Options } from '../options/table.ts';
 import type { Session } from '../progress.ts';
 import { restartAfter } from '../simulator/restarts.ts';
 import { AbortedRuns } from './aborted-runs.ts';
+import { StallDetector } from './hang-detector.ts';
 import { storedCommandOf } from './shrink-finding.ts';
 import { StaleReads } from './stale-reads.ts';
-import { StallDetector } from './stall-detector.ts';
 
 /** A job is abandoned if it computes this much longer than the time that it simulates. */
 const stuckMs = 300_000;

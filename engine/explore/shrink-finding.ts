@@ -13,12 +13,12 @@ import { exploredOptionsOf } from '../../explore/space/settings.ts';
 import { delaysPastHeal } from '../../explore/space/site-schedules.ts';
 import { isNodeFailure } from '../../harness/diagnostics/failures.ts';
 import { reproduceCommand } from '../../harness/results/results.ts';
+import { scheduleOf } from '../../harness/results/schedule-of.ts';
 import { unrecorded } from '../../harness/run/memory-journal.ts';
-import { scheduleOf } from '../../harness/schedule/schedule-of.ts';
-import { type Registry, resolveTest } from '../../harness/spec/resolved-test.ts';
+import { type Registry, resolveTest } from '../../harness/run/resolved-test.ts';
+import { type Pool, startLocalPool, startPool } from '../../harness/run/worker-pool.ts';
 import { type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
 import { withDeadline } from '../../harness/support/deadline.ts';
-import { type Pool, startLocalPool, startPool } from '../../harness/support/worker-pool.ts';
 import { testsCluster } from '../../harness/systems/target-kind.ts';
 import { displayText } from '../../history/display.ts';
 import { History } from '../../history/history.ts';
@@ -40,7 +40,7 @@ export interface Workers extends Pool<WorkerRequest, JobReport | RecordedSchedul
 export const startWorkers = (width: number, localRegistry?: Registry): Workers =>
   localRegistry === undefined
     ? {
-        ...startPool<WorkerRequest, JobReport | RecordedSchedule>(builtFile('engine/explore/explore-worker.js'), width),
+        ...startPool<WorkerRequest, JobReport | RecordedSchedule>(builtFile('engine/workers/explore-worker.js'), width),
         width,
       }
     : { ...startLocalPool((request: WorkerRequest) => answer(request, localRegistry)), width: 1 };

@@ -7,8 +7,8 @@ import { type RecordedSchedule, ScheduleRecorder } from '../../explore/shrink/re
 import type { HitRate } from '../../explore/shrink/shrink-by-repetition.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { Results } from '../../harness/results/results.ts';
+import { type Registry, resolveTest } from '../../harness/run/resolved-test.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
-import { type Registry, resolveTest } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { readHistory } from '../../history/read.ts';
 import type { Body } from '../../node-contract/message.ts';

@@ -5,7 +5,7 @@ import { hasKnownCause } from '../../explore/corpus/causes.ts';
 import { type SearchSpace, spaceOf, withoutWorkloads } from '../../explore/space/settings.ts';
 import { stepLimitS } from '../../harness/run/step-limit.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import { canStartCold } from '../../harness/systems/container-system.ts';
+import { canStartCold } from '../../harness/systems/server-definition.ts';
 import { testsCluster } from '../../harness/systems/target-kind.ts';
 import { hasOnlyNativeNodes } from '../../reports/explain/cluster-cause-text.ts';
 import type { Session } from '../progress.ts';

@@ -1,7 +1,7 @@
 /** The requests that `explore` and `shrink` send to a worker: run a job, or record a run as a schedule. */
 import { type Job, type JobReport, type Perform, runJob } from '../../explore/runs/job.ts';
 import { type RecordedSchedule, ScheduleRecorder } from '../../explore/shrink/recorded-schedule.ts';
-import type { Registry } from '../../harness/spec/resolved-test.ts';
+import type { Registry } from '../../harness/run/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { discardedBy, performUnwatched } from '../runs/perform.ts';
 

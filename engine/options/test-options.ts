@@ -7,7 +7,7 @@ import * as types from '../../harness/options/value-types.ts';
 import { pauseBetweenRoundsMs } from '../../harness/run/recovery-phases.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { defaultSpec, runtimeNames, type TestSpec } from '../../harness/spec/spec.ts';
-import { canStartCold } from '../../harness/systems/container-system.ts';
+import { canStartCold } from '../../harness/systems/server-definition.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { selectors } from '../../nemesis/node-selectors.ts';
 import { partitionNames, restarts } from '../../nemesis/options.ts';

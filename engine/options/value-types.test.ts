@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
 import * as types from '../../harness/options/value-types.ts';
-import { requestedSeeds } from '../runs/seed-range.ts';
+import { requestedSeeds } from '../spec/seed-range.ts';
 import { optionsOf } from './table.ts';
 
 const reader = (type, flag: string) => (text: string, previous?: unknown) => type.parse(text, flag, previous);

@@ -12,20 +12,20 @@ import {
   withLocation,
 } from '../../harness/diagnostics/failures.ts';
 import { LogBuffer } from '../../harness/recording/log-buffer.ts';
+import { maskedResults } from '../../harness/results/run-secrets.ts';
 import type { Journal, Runtime } from '../../harness/run/interfaces.ts';
 import { unrecorded } from '../../harness/run/memory-journal.ts';
+import { type Registry, resolveTest } from '../../harness/run/resolved-test.ts';
 import { type RunOutcome, runTest } from '../../harness/run/run.ts';
 import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
-import { maskedResults } from '../../harness/secrets/run-secrets.ts';
 import { maskOfRun, maskOutput } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
-import { type Registry, resolveTest } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { testsServers } from '../../harness/systems/target-kind.ts';
 import { withClusterFacts } from '../../reports/cluster/cluster-facts.ts';
 import { withHeadline } from '../../reports/explain/headline.ts';
 import { withCpuWatch } from '../../runtime/real/real-time/cpu-watch.ts';
-import { withWatchdog } from './step-watchdog.ts';
+import { withWatchdog } from '../simulator/step-watchdog.ts';
 
 /** The result of `run`: the results, the history, and the complete spec. */
 export interface TestedRun extends RunOutcome {

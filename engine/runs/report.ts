@@ -1,9 +1,9 @@
 /** `report`: renders the reports of a stored run again. */
 
 import { join } from 'node:path';
+import { loadSqlParser } from '../../application/sql/sql-parser.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
 import { readHistory } from '../../history/read.ts';
 import { renderRacesJunit } from '../../races/report/races-junit.ts';
 import { readSearch } from '../../races/report/stored-search.ts';

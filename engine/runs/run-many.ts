@@ -2,10 +2,10 @@
 
 import { availableParallelism } from 'node:os';
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
+import { mayShareBoot } from '../../harness/results/boot-plan.ts';
 import { type Results, type RunsResults, reproduceCommand } from '../../harness/results/results.ts';
-import { mayShareBoot } from '../../harness/run/boot-plan.ts';
-import { asViolation, isSuspect } from '../../harness/scenarios/scenario-errors.ts';
-import { ScenarioRuns } from '../../harness/scenarios/scenario-runs.ts';
+import { asViolation, isSuspect } from '../../harness/results/scenario-errors.ts';
+import { ScenarioRuns } from '../../harness/results/scenario-runs.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { SpecError, type TestSpec } from '../../harness/spec/spec.ts';
 import { receiveBroadcasts } from '../../harness/support/broadcast.ts';
@@ -194,7 +194,7 @@ const runsPerBlock = 20;
 const queuedRunsMax = 512 * runsPerBlock;
 
 async function startQueuedRuns(url: string, { emit }: Session): Promise<RunPool> {
-  const { startQueuePool } = await import('../fleet/queue-pool.ts');
+  const { startQueuePool } = await import('../queue/queue-pool.ts');
   const onWarning = (message: string): void => void emit({ type: 'warning', message });
   const pool = await startQueuePool({ url, task: 'runs', perBlock: runsPerBlock, onWarning });
   return {

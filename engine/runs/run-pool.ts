@@ -1,9 +1,9 @@
 /** A pool that runs specs on worker threads, which it starts only if there is enough work. */
 
 import type { Results } from '../../harness/results/results.ts';
-import type { Registry } from '../../harness/spec/resolved-test.ts';
+import type { Registry } from '../../harness/run/resolved-test.ts';
+import { type Pool, startLocalPool, startPool } from '../../harness/run/worker-pool.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import { type Pool, startLocalPool, startPool } from '../../harness/support/worker-pool.ts';
 import { builtFile } from '../built-file.ts';
 import { runUnstored } from './unstored-run.ts';
 
@@ -29,7 +29,7 @@ export function startRunPool(size: number, localRegistry?: Registry): RunPool {
     run(spec, signal) {
       localOps += spec.config === undefined ? costOf(spec) : Number.POSITIVE_INFINITY;
       if (localOps <= localOpsMax) return localPool.run(spec, signal);
-      workers ??= startPool(builtFile('engine/runs/run-worker.js'), size);
+      workers ??= startPool(builtFile('engine/workers/run-worker.js'), size);
       return workers.run(spec, signal);
     },
     close: async () => workers?.close(),

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
+import { type BootPlan, bootPlanOf, withSharedBoot } from '../../harness/results/boot-plan.ts';
 import type { Results } from '../../harness/results/results.ts';
-import { type BootPlan, bootPlanOf, withSharedBoot } from '../../harness/run/boot-plan.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { broadcast } from '../../harness/support/broadcast.ts';
 

@@ -2,14 +2,14 @@
 
 import { readFileSync } from 'node:fs';
 import { type Results, reproduceCommand } from '../../harness/results/results.ts';
+import { maskedHistory, maskedResults } from '../../harness/results/run-secrets.ts';
 import type { Journal } from '../../harness/run/interfaces.ts';
 import { MemoryJournal, unrecorded } from '../../harness/run/memory-journal.ts';
+import type { Registry } from '../../harness/run/resolved-test.ts';
 import type { Mask } from '../../harness/secrets/encoded-values.ts';
-import { maskedHistory, maskedResults } from '../../harness/secrets/run-secrets.ts';
 import { maskCredentials, maskOutput, maskSecrets, withOutputMasked } from '../../harness/secrets/secrets.ts';
 import { maskedSpec } from '../../harness/secrets/spec-secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
-import type { Registry } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { History } from '../../history/history.ts';
 import { parseHistory } from '../../history/read.ts';
@@ -177,7 +177,7 @@ export async function store(run: StoredRun, exact: TestedRun, options: StoreOpti
   run.writeFile('junit.xml', renderJunit([{ results, spec }]));
   const scheduled = capabilitiesOf(spec.runtime).deterministic ? spec : scheduledTestOf(exact);
   if (scheduled.schedule !== undefined) {
-    const { scheduleOf } = await import('../../harness/schedule/schedule-of.ts');
+    const { scheduleOf } = await import('../../harness/results/schedule-of.ts');
     run.writeFile('schedule.yaml', scheduleOf(scheduled));
   }
   const steps = isApplicationRun(outcome) ? await storeSteps(run, outcome, options) : {};

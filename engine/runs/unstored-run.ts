@@ -2,9 +2,9 @@
 
 import type { Results } from '../../harness/results/results.ts';
 import { undigested } from '../../harness/run/memory-journal.ts';
-import type { Registry } from '../../harness/spec/resolved-test.ts';
+import type { Registry } from '../../harness/run/resolved-test.ts';
+import { packError, unpackError } from '../../harness/run/worker-pool.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import { packError, unpackError } from '../../harness/support/worker-pool.ts';
 import { cachedRegistryOf } from '../config/config.ts';
 import { perform } from './perform.ts';
 

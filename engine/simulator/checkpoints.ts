@@ -1,4 +1,4 @@
-import type { Registry } from '../../harness/spec/resolved-test.ts';
+import type { Registry } from '../../harness/run/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { translateForSimulators } from './translations.ts';
 

@@ -9,14 +9,14 @@ import { ProgramHung } from '../../harness/diagnostics/failures.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
 import type { Execution, Session } from '../../harness/run/interfaces.ts';
 import { stepLimitS } from '../../harness/run/step-limit.ts';
+import { unpackError, workerLimits } from '../../harness/run/worker-pool.ts';
 import { maskSecrets, registerSecret } from '../../harness/secrets/secrets.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import { unpackError, workerLimits } from '../../harness/support/worker-pool.ts';
 import { currentImageFolder } from '../../runtime/sim/linux/checkpoint/image-folder.ts';
 import { builtFile } from '../built-file.ts';
-import { sharedInputs } from '../spec/shared-inputs.ts';
+import { sharedInputs } from '../inputs/shared-inputs.ts';
+import { checkEveryMs, cpuMsOf, stepTimer } from './hang-watch.ts';
 import { progressSlots, type Reply, type Request, type WorkerSettings } from './messages.ts';
-import { checkEveryMs, cpuMsOf, stepTimer } from './stall.ts';
 
 interface Simulator {
   readonly worker: Worker;

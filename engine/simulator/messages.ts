@@ -3,8 +3,8 @@
 import type { ScenarioCounts } from '../../harness/results/activity.ts';
 import type { ExecutableReport, FunctionRequest } from '../../harness/results/function-coverage.ts';
 import type { Execution, LineCoverage, NodeChange, Session } from '../../harness/run/interfaces.ts';
+import type { PackedError } from '../../harness/run/worker-pool.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import type { PackedError } from '../../harness/support/worker-pool.ts';
 import type { Op } from '../../history/op.ts';
 
 export type Request =

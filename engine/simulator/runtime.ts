@@ -22,7 +22,7 @@ export function createSimRuntime(isLocal: boolean): Runtime {
         if (!isLocal) return (await import('./in-worker.ts')).executeInWorker(session);
         const [{ executePrograms }, { withWatchdog: watched }] = await Promise.all([
           import('../../runtime/sim/hosting/execute.ts'),
-          import('../runs/step-watchdog.ts'),
+          import('./step-watchdog.ts'),
         ]);
         return watched(() =>
           executePrograms(session, {

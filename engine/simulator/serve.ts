@@ -2,16 +2,16 @@
 
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Execution, Journal } from '../../harness/run/interfaces.ts';
+import { resolveTest } from '../../harness/run/resolved-test.ts';
 import { interpret } from '../../harness/run/run.ts';
+import { packError } from '../../harness/run/worker-pool.ts';
 import { registeredSecrets } from '../../harness/secrets/secrets.ts';
-import { resolveTest } from '../../harness/spec/resolved-test.ts';
-import { packError } from '../../harness/support/worker-pool.ts';
 import { executePrograms } from '../../runtime/sim/hosting/execute.ts';
 import { functionTrackerOf } from '../../runtime/sim/linux/functions/function-tracker.ts';
 import { CodeCoverage } from '../../runtime/sim/nodejs/code-coverage.ts';
 import { cachedRegistryOf, publicModule } from '../config/config.ts';
+import { currentThreadId } from './hang-watch.ts';
 import { type Entry, progressSlots, type Reply, type Request, type WorkerSettings } from './messages.ts';
-import { currentThreadId } from './stall.ts';
 
 const port = parentPort;
 if (port === null) throw new Error('engine/simulator/serve.ts runs as a worker thread only');

@@ -5,8 +5,8 @@ import { resolve } from 'node:path';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { orList, unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { specOptionTypes, withOptions } from '../../harness/options/spec-options.ts';
+import type { Registry } from '../../harness/run/resolved-test.ts';
 import { scenarioService } from '../../harness/scenarios/scenario.ts';
-import type { Registry } from '../../harness/spec/resolved-test.ts';
 import {
   defaultNemesisIntervalMs,
   defaultSpec,
@@ -15,9 +15,9 @@ import {
   SpecError,
   type TestSpec,
 } from '../../harness/spec/spec.ts';
-import { defaultNodeCountOf } from '../../harness/systems/container-system.ts';
 import { programDefaults, programSystem } from '../../harness/systems/program-system.ts';
 import { withNodeNames } from '../../harness/systems/roles.ts';
+import { defaultNodeCountOf } from '../../harness/systems/server-definition.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { runtimesFor } from '../../harness/systems/validate-target.ts';

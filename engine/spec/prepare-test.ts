@@ -2,13 +2,13 @@
 
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
+import { readAudit } from '../../application/sql/audit-file.ts';
 import { withDefaultOptions } from '../../harness/options/spec-options.ts';
-import { readAudit } from '../../harness/scenarios/audit-file.ts';
+import type { CustomParts } from '../../harness/run/custom-parts.ts';
+import { type Registry, resolveTest, type Test } from '../../harness/run/resolved-test.ts';
 import { commandWorkload, scenarioTimeLimitMs } from '../../harness/scenarios/scenario.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { clusterFileName, isClusterFile } from '../../harness/spec/cluster-file-name.ts';
-import type { CustomParts } from '../../harness/spec/custom-parts.ts';
-import { type Registry, resolveTest, type Test } from '../../harness/spec/resolved-test.ts';
 import {
   defaultNemesisIntervalMs,
   type ProgramSpec,
@@ -16,10 +16,10 @@ import {
   SpecError,
   type TestSpec,
 } from '../../harness/spec/spec.ts';
-import { defaultNodeCountOf } from '../../harness/systems/container-system.ts';
 import { allDescriptors, anyTitleOf } from '../../harness/systems/databases.ts';
 import { runsOnlyNode, runsScript } from '../../harness/systems/node-command.ts';
 import { checkProgramDir } from '../../harness/systems/program-dir.ts';
+import { defaultNodeCountOf } from '../../harness/systems/server-definition.ts';
 import { recordedVariables, unnamedStack } from '../../harness/systems/stack.ts';
 import { type RegisteredSystem, type TestedSystem, withKind } from '../../harness/systems/target-kind.ts';
 import { firstPlan, runtimesFor } from '../../harness/systems/validate-target.ts';
@@ -28,16 +28,16 @@ import { nemeses } from '../../nemesis/index.ts';
 import type { RequestSource } from '../../races/model/request-source.ts';
 import { workloads } from '../../workloads/index.ts';
 import { findConfigFor, type LoadedConfig } from '../config/config.ts';
+import { withStack } from '../inputs/stack-target.ts';
+import { withImages } from '../inputs/test-images.ts';
 import { readOptions, reportUnknown, warn } from '../options/read-options.ts';
 import { type GivenOptions, type Options, optionsOf, withDefaults } from '../options/table.ts';
 import { builtInTargets, createRegistry, fullTargetName } from '../registry.ts';
-import { type RequestedSeeds, requestedSeeds } from '../runs/seed-range.ts';
 import { createSpec, type SpecOptions, textOptionsOf } from './create-spec.ts';
 import { mergeParts, type Parts, type Subject, splitParts } from './parts.ts';
 import { isJavaScript } from './program-spec.ts';
-import { withStack } from './stack-target.ts';
+import { type RequestedSeeds, requestedSeeds } from './seed-range.ts';
 import { chooseStart } from './start-time/start-time.ts';
-import { withImages } from './test-images.ts';
 
 /** Races in a single server, or in a stack with one replica, need more than two clients. */
 const contendingClients = 10;

@@ -5,9 +5,9 @@ import { defineScenario } from '../../harness/scenarios/workload.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type { RacesOptions } from '../../races/command/races.ts';
-import { describeFailure, describeRaces } from '../fault-test.ts';
 import { withDefaults } from '../options/table.ts';
 import type { RunOptions, RunSpec } from '../runs/run.ts';
+import { describeFailure, describeRaces } from './fault-test.ts';
 
 /** The options of `faultTest`: those of `run`, and the number of runs. */
 export interface FaultTest<State, Config, B extends Body, D extends Description> extends RunSpec<State, Config, B, D> {

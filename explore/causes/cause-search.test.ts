@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { sentencesOfCause } from '../../harness/causes/cause-draft.ts';
+import { sentencesOfCause } from '../../application/causes/cause-draft.ts';
 import {
   crash,
   failingRun,
@@ -12,7 +12,7 @@ import {
   stepsOf,
   unanswered,
   unknownRun,
-} from '../../harness/causes/testing/built-steps.ts';
+} from '../../application/causes/testing/built-steps.ts';
 import { CauseSearch } from './cause-search.ts';
 
 function nameOf({ type, isControl, fromMs, crash }) {

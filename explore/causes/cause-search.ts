@@ -1,11 +1,8 @@
 /** Finds the cause of a failed scenario or audit, by repeating its run with one change at a time. */
 
-import type { ApplicationStep, Cause } from '../../harness/causes/application-trace.ts';
-import { confirmedConflict } from '../../harness/causes/conflict.ts';
-import { causeOfConflict } from '../../harness/causes/conflict-cause.ts';
-import { causeOfFault, causeOfInterruption, mainWriteOf } from '../../harness/causes/fault-cause.ts';
-import type { Intervention } from '../../harness/causes/intervention.ts';
-import { type ChangedRun, inconclusive } from '../../harness/causes/intervention.ts';
+import { confirmedConflict } from '../../application/causes/conflict.ts';
+import { causeOfConflict } from '../../application/causes/conflict-cause.ts';
+import { causeOfFault, causeOfInterruption, mainWriteOf } from '../../application/causes/fault-cause.ts';
 import {
   areRelated,
   endOf,
@@ -17,7 +14,10 @@ import {
   startOf,
   tablesOf,
   touches,
-} from '../../harness/causes/statements.ts';
+} from '../../application/causes/statements.ts';
+import type { ApplicationStep, Cause } from '../../harness/explanations/application-trace.ts';
+import type { Intervention } from '../../harness/spec/intervention.ts';
+import { type ChangedRun, inconclusive } from '../../harness/spec/intervention.ts';
 import { bisectFaults } from './bisection.ts';
 import { type SuspectedConflict, suspectedConflicts } from './suspected-conflicts.ts';
 

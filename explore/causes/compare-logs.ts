@@ -1,6 +1,6 @@
 /** Finds the log lines and file operations that set a failing run apart from its passing neighbours. */
 
-import type { LogComparison } from '../../harness/causes/log-comparison.ts';
+import type { LogComparison } from '../../harness/explanations/log-comparison.ts';
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import type { SteppedRun } from './experiments.ts';

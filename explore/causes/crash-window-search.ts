@@ -1,6 +1,6 @@
 /** Finds out by experiment between which file operations of a node its crash must fall. */
 
-import type { CrashWindow, MovedCrash } from '../../harness/causes/crash-window.ts';
+import type { CrashWindow, MovedCrash } from '../../harness/explanations/crash-window.ts';
 import { triggerLeadNs } from '../../harness/recording/io-sites.ts';
 import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 import { matchesSite, siteNamesOf } from '../../harness/recording/site-names.ts';

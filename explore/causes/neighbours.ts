@@ -1,6 +1,6 @@
 /** Repeats a failing run with other seeds, milder faults, and default tuning parameters. */
 
-import type { RunChange, Variations } from '../../harness/causes/variations.ts';
+import type { RunChange, Variations } from '../../harness/explanations/variations.ts';
 import type { TimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { maskedEntry } from '../../harness/secrets/spec-secrets.ts';
 import { faultDescriptors } from '../../harness/spec/fault.ts';

@@ -1,8 +1,5 @@
 /** Lists the pairs of statements whose order may have caused a failure. These are guesses, which only choose experiments. */
 
-import { groupBy } from '../../checkers/group-by.ts';
-import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
-import type { Exclusion, Section } from '../../harness/causes/intervention.ts';
 import {
   areRelated,
   compareRows,
@@ -17,7 +14,10 @@ import {
   startOf,
   tablesOf,
   touches,
-} from '../../harness/causes/statements.ts';
+} from '../../application/causes/statements.ts';
+import { groupBy } from '../../checkers/group-by.ts';
+import type { ApplicationStep } from '../../harness/explanations/application-trace.ts';
+import type { Exclusion, Section } from '../../harness/spec/intervention.ts';
 
 type Step = ApplicationStep;
 

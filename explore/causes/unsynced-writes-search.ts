@@ -1,7 +1,7 @@
 /** Finds out by experiment whether a violation needs the data that a power failure has lost, or only its crash. */
 
-import type { NodeEvent } from '../../harness/causes/node-event.ts';
-import type { UnsyncedWrites } from '../../harness/causes/unsynced-writes.ts';
+import type { NodeEvent } from '../../harness/explanations/node-event.ts';
+import type { UnsyncedWrites } from '../../harness/explanations/unsynced-writes.ts';
 import { lostFileSteps, mostRelevantLosses } from '../../harness/recording/lost-file-steps.ts';
 import { type TimedFault, writeTimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';

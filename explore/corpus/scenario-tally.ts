@@ -1,8 +1,8 @@
 /** Combines the verdicts of a search's scenarios, because some conclusions need more than one run. */
 
 import { getOrInsert } from '../../checkers/group-by.ts';
+import { ScenarioErrors } from '../../harness/results/scenario-errors.ts';
 import { nameScenario } from '../../harness/scenarios/scenario.ts';
-import { ScenarioErrors } from '../../harness/scenarios/scenario-errors.ts';
 import type { ScenarioGap, ScenarioVerdict } from '../../harness/scenarios/scenario-result.ts';
 import { hasFaults, type TestSpec } from '../../harness/spec/spec.ts';
 import type { JobReport } from '../runs/job.ts';

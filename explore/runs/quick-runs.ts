@@ -6,8 +6,8 @@
 import { checkSafely, type Validity, worst } from '../../checkers/checker.ts';
 import type { Results } from '../../harness/results/results.ts';
 import type { Execution, Journal } from '../../harness/run/interfaces.ts';
+import { type Registry, resolveTest, type Test } from '../../harness/run/resolved-test.ts';
 import { interpret } from '../../harness/run/run.ts';
-import { type Registry, resolveTest, type Test } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { type History, HistoryBuilder } from '../../history/history.ts';
 import { executeUntil } from '../../runtime/sim/any-order/any-order.ts';

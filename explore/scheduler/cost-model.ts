@@ -1,7 +1,7 @@
 /** Estimates what a run from a checkpoint will cost, in the units of `RunCost`. It never uses measured time. */
 import { quantilesOf } from '../../checkers/properties/quantiles.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
-import { type RunCost, sumOf } from '../../harness/run/boot-plan.ts';
+import { type RunCost, sumOf } from '../../harness/results/boot-plan.ts';
 import type { Episode, EpisodeEntry } from '../../harness/schedule/episodes/episode-syntax.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { nsPerS } from '../../history/time-units.ts';

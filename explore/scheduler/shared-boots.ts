@@ -3,7 +3,7 @@
  * Some runs still boot by themselves, and the boot seed changes now and then, so that races at start-up are still found.
  */
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
-import { type BootPlan, bootPlanOf, withoutSharedBoot } from '../../harness/run/boot-plan.ts';
+import { type BootPlan, bootPlanOf, withoutSharedBoot } from '../../harness/results/boot-plan.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { Random } from '../../harness/support/random.ts';
 import type { JobReport } from '../runs/job.ts';

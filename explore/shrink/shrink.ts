@@ -9,7 +9,13 @@
 
 import { deltaDebugging } from '../../checkers/delta-debugging.ts';
 import { flagOf, specOptions, withOptions } from '../../harness/options/spec-options.ts';
-import { bootFields, bootOptionsOf, bootPlanOf, mayShareBoot, withoutSharedBoot } from '../../harness/run/boot-plan.ts';
+import {
+  bootFields,
+  bootOptionsOf,
+  bootPlanOf,
+  mayShareBoot,
+  withoutSharedBoot,
+} from '../../harness/results/boot-plan.ts';
 import { scenarioTimeLimitMs } from '../../harness/scenarios/scenario.ts';
 import { readTimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { readTimedOp } from '../../harness/schedule/op-syntax.ts';

@@ -5,8 +5,8 @@
 
 import { type OptionField, type OptionValues, specOptions } from '../../harness/options/spec-options.ts';
 import type { Runtime } from '../../harness/run/interfaces.ts';
+import { type Registry, resolveTest, type Test } from '../../harness/run/resolved-test.ts';
 import { faultNames } from '../../harness/spec/fault.ts';
-import { type Registry, resolveTest, type Test } from '../../harness/spec/resolved-test.ts';
 import { defaultNemesisIntervalMs, type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
 import { isSearched } from '../../harness/spec/test-parts.ts';
 import type { Random } from '../../harness/support/random.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { seeds } from '../../dev/testing/cases.ts';
 import { createRegistry } from '../../engine/registry.ts';
-import { resolveTest } from '../../harness/spec/resolved-test.ts';
+import { resolveTest } from '../../harness/run/resolved-test.ts';
 import { defaultSpec } from '../../harness/spec/spec.ts';
 import { randomStream } from '../../harness/support/random.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';

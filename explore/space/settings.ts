@@ -13,13 +13,13 @@ import {
   withOptions,
 } from '../../harness/options/spec-options.ts';
 import { pauseBetweenRoundsMs } from '../../harness/run/recovery-phases.ts';
+import type { Registry } from '../../harness/run/resolved-test.ts';
 import { episodesOf, isFaultEntry, withEpisodes } from '../../harness/schedule/episodes/episode-syntax.ts';
-import type { Registry } from '../../harness/spec/resolved-test.ts';
 import { nodeIdsOf, type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
 import { isSearched, type Nemesis, type Setting, type Workload } from '../../harness/spec/test-parts.ts';
 import type { Random } from '../../harness/support/random.ts';
-import { operationsOf } from '../../harness/systems/container-system.ts';
 import { replicasOf } from '../../harness/systems/replicas.ts';
+import { operationsOf } from '../../harness/systems/server-definition.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { processesOf } from '../../harness/systems/validate-target.ts';
 import { versionOf } from '../../harness/systems/versions.ts';

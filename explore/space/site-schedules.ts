@@ -3,7 +3,7 @@
 import { burstMs } from '../../harness/generators/time.ts';
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import { type IoSite, type SiteVisit, triggerLeadNs } from '../../harness/recording/io-sites.ts';
-import { withoutSharedBoot } from '../../harness/run/boot-plan.ts';
+import { withoutSharedBoot } from '../../harness/results/boot-plan.ts';
 import { episodeFaultsOf } from '../../harness/schedule/episodes/episode-syntax.ts';
 import { readTimedFault, type TimedFault, writeInjectedFault } from '../../harness/schedule/fault-syntax.ts';
 import type { Fault, FaultName } from '../../harness/spec/fault.ts';

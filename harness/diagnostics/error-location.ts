@@ -1,7 +1,7 @@
 /** Extracts the message and the location from an error in the user's code, which jiti has compiled. */
 
 import { displayText } from '../../history/display.ts';
-import { isError } from '../support/any-realm.ts';
+import { isError } from './any-realm.ts';
 
 /** The format of jiti's syntax errors: the message, then the location. */
 const parseError = /^ParseError: ([^\n]*?)\s*\n\s*(.+:\d+:\d+)\s*$/;

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { createRegistry } from '../../engine/registry.ts';
 import { unrecorded } from '../run/memory-journal.ts';
+import { resolveTest } from '../run/resolved-test.ts';
 import { runTest } from '../run/run.ts';
-import { resolveTest } from '../spec/resolved-test.ts';
 import { defaultSpec } from '../spec/spec.ts';
 
 const registry = createRegistry();

@@ -1,6 +1,6 @@
-import type { CallingFrame, ResultRows } from '../causes/application-trace.ts';
+import type { CallingFrame, ResultRows } from '../explanations/application-trace.ts';
 import { maskCredentials } from '../secrets/secrets.ts';
-import type { DecodedRequest, StatementResult } from '../statements/decoded-request.ts';
+import type { DecodedRequest, StatementResult } from './decoded-request.ts';
 
 /**
  * Something that a program did: a request such as a SQL statement, a one-way message, a file operation, or a log line.

@@ -5,7 +5,7 @@
 import { displayText, displayTime, plural, truncate } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { formatValue } from '../../history/value.ts';
-import { isInformative } from '../diagnostics/log-tail.ts';
+import { isInformative } from './log-tail.ts';
 
 /** Errors of one kind of op that differ at most in their numbers. */
 export interface ErrorWithoutFault {

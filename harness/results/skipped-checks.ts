@@ -5,8 +5,8 @@ import { groupBy } from '../../checkers/group-by.ts';
 import type { ConvergenceVerdict } from '../../checkers/properties/convergence.ts';
 import { displayList } from '../../history/display.ts';
 import type { Execution } from '../run/interfaces.ts';
+import type { Test } from '../run/resolved-test.ts';
 import { capabilitiesOf } from '../spec/capabilities.ts';
-import type { Test } from '../spec/resolved-test.ts';
 import { clientNodesOf } from '../systems/roles.ts';
 
 /** A check that the verdict does not cover. */

@@ -14,18 +14,18 @@ import type { ProgramStep } from '../recording/program-steps.ts';
 import type { Trace } from '../recording/trace.ts';
 import type { ScenarioCounts } from '../results/activity.ts';
 import type { Assertion } from '../results/assertions.ts';
+import type { RunCost } from '../results/boot-plan.ts';
 import type { ExecutableReport, FunctionRequest } from '../results/function-coverage.ts';
 import type { HalfOpenConnection } from '../results/half-open.ts';
 import type { UnmodelledFeature } from '../results/unmodelled.ts';
 import type { ScenarioActivity } from '../scenarios/scenario.ts';
 import type { TimedStep } from '../schedule/step-syntax.ts';
 import type { FaultName } from '../spec/fault.ts';
-import type { Test } from '../spec/resolved-test.ts';
 import type { RuntimeName } from '../spec/spec.ts';
 import type { DatabaseOrigin } from '../systems/databases.ts';
 import type { Leak } from '../systems/native-leaks.ts';
 import type { TestedSystem } from '../systems/target-kind.ts';
-import type { RunCost } from './boot-plan.ts';
+import type { Test } from './resolved-test.ts';
 
 /** How an invocation ended, as a runtime reports it to the interpreter. */
 export interface Completion {

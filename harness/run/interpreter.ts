@@ -15,9 +15,9 @@ import type { Value } from '../../history/value.ts';
 import { assignProcess, canStart, RunContext } from '../generators/context.ts';
 import type { ClusterView, Generator, OpDraft, Thread } from '../generators/generator.ts';
 import { nothing } from '../generators/ops.ts';
-import type { LeaderFollowing } from '../systems/leader-following.ts';
-import type { Balancer } from '../systems/load-balancing.ts';
 import type { Completion, Decider, Decision, Invocation } from './interfaces.ts';
+import type { LeaderFollowing } from './leader-following.ts';
+import type { Balancer } from './load-balancing.ts';
 
 export interface InterpreterOptions {
   readonly generator: Generator;

@@ -10,7 +10,7 @@ import { capabilitiesOf } from '../spec/capabilities.ts';
 import { beginsFault, faultDescriptors } from '../spec/fault.ts';
 import { nodeIdsOf, type TestSpec } from '../spec/spec.ts';
 import type { Probe, WorkloadParts } from '../spec/test-parts.ts';
-import { recoveryMsOf } from '../systems/container-system.ts';
+import { recoveryMsOf } from '../systems/server-definition.ts';
 import type { RegisteredSystem, TestedSystem } from '../systems/target-kind.ts';
 import {
   type BacklogLimits,

@@ -5,12 +5,12 @@ import { episodeGenerator } from '../schedule/episodes/episode-generator.ts';
 import { episodesOf } from '../schedule/episodes/episode-syntax.ts';
 import { addedOps } from '../schedule/op-syntax.ts';
 import { isAskStep } from '../schedule/step-syntax.ts';
-import type { Test } from '../spec/resolved-test.ts';
 import { hasFaults, SpecError, type TestSpec } from '../spec/spec.ts';
 import type { NemesisParts, WorkloadParts } from '../spec/test-parts.ts';
-import { recoveryMsOf } from '../systems/container-system.ts';
 import { programRecoveryMs } from '../systems/program-system.ts';
+import { recoveryMsOf } from '../systems/server-definition.ts';
 import { withRecovery } from './recovery-phases.ts';
+import type { Test } from './resolved-test.ts';
 
 export function wholeRun(
   test: Pick<Test, 'spec' | 'system' | 'service'>,

@@ -4,10 +4,10 @@ import type { Checker } from '../../checkers/checker.ts';
 import { errorWith, mentioning } from '../../dev/testing/error-with.ts';
 import { encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
-import { resolveTest } from '../spec/resolved-test.ts';
 import { SpecError } from '../spec/spec.ts';
 import { type ToyRuntime, toyRegistry, toyRuntime, toySpec } from '../testing/fixture.ts';
 import type { Execution, Journal, Runtime } from './interfaces.ts';
+import { resolveTest } from './resolved-test.ts';
 import { runTest } from './run.ts';
 
 class Lines implements Journal {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { LogTail, quoteLog } from '../diagnostics/log-tail.ts';
+import { LogTail, quoteLog } from '../results/log-tail.ts';
 import { reproduceCommand } from '../results/results.ts';
-import { scheduleOf } from '../schedule/schedule-of.ts';
+import { scheduleOf } from '../results/schedule-of.ts';
 import { defaultSpec } from '../spec/spec.ts';
 import {
   maskCredentials,

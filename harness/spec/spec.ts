@@ -1,9 +1,9 @@
 /** The JSON form of a test, as stored in test.json and sent to workers. */
 
 import type { Trial } from '../../races/model/trial.ts';
-import type { Intervention } from '../causes/intervention.ts';
 import { BadInput } from '../diagnostics/bad-input.ts';
 import { orUndefined } from '../support/or-undefined.ts';
+import type { Intervention } from './intervention.ts';
 
 /** The largest seed. The smallest is 0. */
 export const seedMax = 2 ** 32 - 1;

@@ -1,7 +1,7 @@
 /** Validates a target's `webhooks`, `notifications`, and `cron`, and names the nodes of cron commands. */
 
 import { asJson, checkFieldNames, checkName, type DefinitionError } from '../diagnostics/definition-checks.ts';
-import type { ContainerSystem } from './container-system.ts';
+import type { ContainerSystem } from './server-definition.ts';
 
 const routePattern = /^(?:[A-Z]+ )?\/[^\s?#]*$/;
 const callPattern = /^(?:[A-Z]+ )?([a-z\d.-]+)(?:\/[^\s?#]*)?$/;

@@ -1,8 +1,8 @@
 /** Turns a plan with an image into one that the simulator can start. */
 
 import type { TestSpec } from '../spec/spec.ts';
-import { type ContainerPlan, type ImageSource, namedImage } from './container-system.ts';
 import { runsOnlyNode } from './node-command.ts';
+import { type ContainerPlan, type ImageSource, namedImage } from './server-definition.ts';
 import type { UnpackedImage } from './unpacked-image.ts';
 
 export interface Ownership {

@@ -1,11 +1,11 @@
 /** The databases that a target declares. targets/real/databases/ has their plans. */
 import { displayList } from '../../history/display.ts';
-import type { Member, Ports } from './container-system.ts';
 import type { DatabaseProtocol, SqlProtocol } from './database-protocol.ts';
 import type { DatabaseDescriptor } from './descriptors/descriptor.ts';
 import { mysql } from './descriptors/mysql.ts';
 import { postgres } from './descriptors/postgres.ts';
 import { redis } from './descriptors/redis.ts';
+import type { Member, Ports } from './server-definition.ts';
 
 interface DatabaseSettings {
   /** The server's settings, such as `{ max_connections: 20 }` or `{ maxmemory: '10mb' }`. */

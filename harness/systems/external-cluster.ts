@@ -4,7 +4,7 @@
  */
 import { beginsFault, type FaultName, inverses } from '../spec/fault.ts';
 import { SpecError } from '../spec/spec.ts';
-import type { Endpoint, ThirdPartySystem } from './container-system.ts';
+import type { Endpoint, ThirdPartySystem } from './server-definition.ts';
 
 /**
  * Injects, undoes, and detects one kind of fault on one node or link.

@@ -1,7 +1,7 @@
 /** Decides which targets support `--balance haproxy`, and on which ports. */
 
 import { SpecError, type TestSpec } from '../spec/spec.ts';
-import { type BalancedPorts, type ContainerSystem, clientsFindNodes } from './container-system.ts';
+import { type BalancedPorts, type ContainerSystem, clientsFindNodes } from './server-definition.ts';
 import type { TestedSystem } from './target-kind.ts';
 
 /** The node name recorded for ops that go through HAProxy, because clients cannot see which node replied. */

@@ -5,9 +5,9 @@
 import { Agent, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import { orUndefined } from '../support/or-undefined.ts';
-import type { Endpoint } from './container-system.ts';
 import { parseAddress } from './reach.ts';
 import { secureOptions } from './secure-context.ts';
+import type { Endpoint } from './server-definition.ts';
 
 /**
  * The error for a request that got no response. A `SystemClient` can let it propagate: ftest records the op as `fail`

@@ -1,5 +1,5 @@
 /** Recognizes the clusters whose commands were written for one machine. */
-import { type ContainerSystem, mainPortOf } from './container-system.ts';
+import { type ContainerSystem, mainPortOf } from './server-definition.ts';
 
 /** Whether there are several nodes with ports, and no two of them have the same main port. */
 export function hasDistinctPorts(system: ContainerSystem, nodeIds: readonly string[]): boolean {

@@ -1,5 +1,5 @@
 /** Finds the addresses and paths that a plan mentions. */
-import type { ContainerPlan } from './container-system.ts';
+import type { ContainerPlan } from './server-definition.ts';
 
 /** Returns all the text in which a plan can give its node an address or a path. */
 export function textOfPlan(plan: ContainerPlan): string {

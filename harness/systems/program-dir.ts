@@ -8,8 +8,8 @@ import { basename, delimiter, dirname, isAbsolute, join, resolve } from 'node:pa
 import { orList } from '../diagnostics/did-you-mean.ts';
 import { firstFlagSet } from '../options/spec-options.ts';
 import { SpecError, type TestSpec } from '../spec/spec.ts';
-import { type ContainerPlan, type ImageSource, type Placement, programDirOf } from './container-system.ts';
 import { databaseOfNode } from './databases.ts';
+import { type ContainerPlan, type ImageSource, type Placement, programDirOf } from './server-definition.ts';
 import type { TestedSystem } from './target-kind.ts';
 import { plansOf } from './validate-target.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import { SpecError } from '../spec/spec.ts';
-import type { Endpoint } from './container-system.ts';
+import type { Endpoint } from './server-definition.ts';
 import type { Credentials } from './tls.ts';
 
 /** An address that this machine can connect to. */

@@ -2,7 +2,7 @@
 
 import { specOptions } from '../options/spec-options.ts';
 import type { RoleNodes, TestSpec } from '../spec/spec.ts';
-import type { Roles } from './container-system.ts';
+import type { Roles } from './server-definition.ts';
 import type { TestedSystem } from './target-kind.ts';
 import { readTargetOptions } from './target-options.ts';
 

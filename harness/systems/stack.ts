@@ -6,7 +6,7 @@ import { asJson, checkName, type Fields } from '../diagnostics/definition-checks
 import { balanceOf, firstFlagSet, specOptions } from '../options/spec-options.ts';
 import { type Defined, targetWithBothNames } from '../spec/former-names.ts';
 import { SpecError, type TestSpec } from '../spec/spec.ts';
-import type { ContainerSystem, ThirdPartySystem } from './container-system.ts';
+import type { ContainerSystem, ThirdPartySystem } from './server-definition.ts';
 import { checkCommonFields, checkFields, checkStartTime, defaultsFor, thirdPartyFields } from './validate-target.ts';
 
 /** Selects a Compose stack, and the services that clients call. */

@@ -2,7 +2,7 @@
 
 import { asJson } from '../diagnostics/definition-checks.ts';
 import { SpecError } from '../spec/spec.ts';
-import type { SystemOperation } from './container-system.ts';
+import type { SystemOperation } from './server-definition.ts';
 
 /** A function that answers the HTTP and HTTPS requests to a host, or `smtp` for an inbox. */
 export type StandIn = ((request: Request) => Response | Promise<Response>) | 'smtp';

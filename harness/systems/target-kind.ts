@@ -3,9 +3,9 @@
 import type { NodeSystem } from '../../node-contract/system.ts';
 import { type Defined, targetWithBothNames } from '../spec/former-names.ts';
 import type { TestSpec } from '../spec/spec.ts';
-import type { AnySystem, ContainerSystem } from './container-system.ts';
 import type { ExternalCluster } from './external-cluster.ts';
 import type { ProgramSystem } from './program-system.ts';
+import type { AnySystem, ContainerSystem } from './server-definition.ts';
 
 /** A target in a registry. */
 export type RegisteredSystem =

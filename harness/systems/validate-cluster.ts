@@ -4,7 +4,6 @@ import { asJson, checkName, errorsOf, type Fields } from '../diagnostics/definit
 import { unknownName } from '../diagnostics/did-you-mean.ts';
 import { type Defined, targetWithBothNames } from '../spec/former-names.ts';
 import { SpecError } from '../spec/spec.ts';
-import type { Endpoint } from './container-system.ts';
 import {
   type ClusterFaults,
   clusterFaultNames,
@@ -14,6 +13,7 @@ import {
   type FaultDefinitions,
 } from './external-cluster.ts';
 import { parseAddress } from './reach.ts';
+import type { Endpoint } from './server-definition.ts';
 import {
   checkCommonFields,
   checkFields,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
-import type { ContainerPlan, Placement } from './container-system.ts';
+import type { ContainerPlan, Placement } from './server-definition.ts';
 import { checkPlan, completeTarget, type TargetDefinition } from './validate-target.ts';
 
 const plan: ContainerPlan = { image: { image: 'toy:1' }, volumes: ['/data'], logFiles: ['/data/logs/node.log'] };

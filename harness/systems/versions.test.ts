@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
 import { createRegistry } from '../../engine/registry.ts';
-import { resolveTest } from '../spec/resolved-test.ts';
+import { resolveTest } from '../run/resolved-test.ts';
 import { defaultSpec } from '../spec/spec.ts';
 import { bugOf, withVersion } from './versions.ts';
 

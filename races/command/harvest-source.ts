@@ -3,12 +3,12 @@
 import { relative, resolve } from 'node:path';
 import type { Session } from '../../engine/progress.ts';
 import { build, version } from '../../engine/version.ts';
+import type { Test } from '../../harness/run/resolved-test.ts';
 import { maskCredentials, registerCommand, registerEnvironment } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
-import type { Test } from '../../harness/spec/resolved-test.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
-import { type ContainerPlan, type ContainerSystem, identityPorts } from '../../harness/systems/container-system.ts';
 import { databasePorts, descriptorOf, protocolOfUrl, urlsOf } from '../../harness/systems/databases.ts';
+import { type ContainerPlan, type ContainerSystem, identityPorts } from '../../harness/systems/server-definition.ts';
 import { displayList, displayText, plural } from '../../history/display.ts';
 import { findProgram } from '../../runtime/installed.ts';
 import { projectHash } from '../../targets/real/databases/inputs.ts';

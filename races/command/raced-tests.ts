@@ -1,16 +1,16 @@
 /** Turns the input of `races` into a spec for each of its tests. */
 
+import { imageDigestsIn } from '../../engine/inputs/test-images.ts';
 import type { Session } from '../../engine/progress.ts';
 import { type PreparedTest, prepareTest } from '../../engine/spec/prepare-test.ts';
 import { startAfter } from '../../engine/spec/start-time/start-time.ts';
-import { imageDigestsIn } from '../../engine/spec/test-images.ts';
 import { withOptions } from '../../harness/options/spec-options.ts';
 import { formatInstant } from '../../harness/options/value-types.ts';
+import { resolveTest } from '../../harness/run/resolved-test.ts';
 import { commandWorkload } from '../../harness/scenarios/scenario.ts';
-import { resolveTest } from '../../harness/spec/resolved-test.ts';
 import { SpecError, type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
 import { startMsOf } from '../../harness/spec/start-time.ts';
-import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
 import { roleOfHost } from '../../harness/systems/stand-ins.ts';
 import type { TestSelection } from '../model/harvest/harvest.ts';
 import type { RaceResults } from '../model/verdict.ts';

@@ -10,7 +10,7 @@ import { specOptions } from '../../harness/options/spec-options.ts';
 import { registerCommand } from '../../harness/secrets/secrets.ts';
 import { SpecError, type TestSpec } from '../../harness/spec/spec.ts';
 import type { Workload } from '../../harness/spec/test-parts.ts';
-import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
 import { unnamedStack } from '../../harness/systems/stack.ts';
 import type { RaceSettings } from '../model/results.ts';
 import type { RaceResults } from '../model/verdict.ts';

@@ -16,7 +16,7 @@ import { undigested } from '../../harness/run/memory-journal.ts';
 import type { ScenarioContext } from '../../harness/scenarios/scenario.ts';
 import { defineScenario } from '../../harness/scenarios/workload.ts';
 import { maskSecrets, registerCommand } from '../../harness/secrets/secrets.ts';
-import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
 import { displayText } from '../../history/display.ts';
 import { startHere } from '../../runtime/os/start-client.ts';
 import { runTestCommand } from '../../runtime/user-tests/test-process.ts';

@@ -1,7 +1,7 @@
 /** Passes the requests of a person or a browser suite to the application, and keeps them for a HAR file. */
 
+import { type HttpRequest, headerOf } from '../../application/http/http-messages.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { type HttpRequest, headerOf } from '../../harness/statements/http-messages.ts';
 import { Application, decompressed } from '../../runtime/user-tests/application.ts';
 import type { TestClient } from '../../runtime/user-tests/test-client.ts';
 import { TestProxy } from '../../runtime/user-tests/test-proxy.ts';

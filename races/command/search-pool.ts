@@ -6,10 +6,10 @@ import { discardedBy, performUnwatched } from '../../engine/runs/perform.ts';
 import type { RunPool } from '../../engine/runs/run-pool.ts';
 import { runUnstored } from '../../engine/runs/unstored-run.ts';
 import { undigested } from '../../harness/run/memory-journal.ts';
+import type { Registry } from '../../harness/run/resolved-test.ts';
+import { startLocalPool } from '../../harness/run/worker-pool.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
-import type { Registry } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import { startLocalPool } from '../../harness/support/worker-pool.ts';
 import type { PreparedRaces } from './raced-tests.ts';
 
 /** The number of pairs that are in progress at once on the workers of a queue. */
@@ -39,7 +39,7 @@ export class SearchPool {
     { emit, signal }: Session,
   ): Promise<SearchPool> {
     if (options.queue !== undefined) {
-      const { startQueuePool } = await import('../../engine/fleet/queue-pool.ts');
+      const { startQueuePool } = await import('../../engine/queue/queue-pool.ts');
       const onWarning = (message: string): void => void emit({ type: 'warning', message });
       const queue = await startQueuePool({ url: options.queue, task: 'runs', perBlock: 1, onWarning });
       return new SearchPool(queue, queueWidth);

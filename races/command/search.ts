@@ -1,5 +1,6 @@
 /** Connects the search for races to the options, the workers, and the progress events. */
 
+import { loadSqlParser } from '../../application/sql/sql-parser.ts';
 import type { GivenOptions } from '../../engine/options/table.ts';
 import type { Session } from '../../engine/progress.ts';
 import { withCheckpoints } from '../../engine/simulator/checkpoints.ts';
@@ -7,7 +8,6 @@ import { withRestarts } from '../../engine/simulator/restarts.ts';
 import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
 import { maskSecrets, withOutputMasked } from '../../harness/secrets/secrets.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
 import { receiveBroadcasts } from '../../harness/support/broadcast.ts';
 import type { RaceSearchResults, RaceSettings } from '../model/results.ts';
 import type { RaceResults } from '../model/verdict.ts';

@@ -7,8 +7,8 @@ import { failureClasses, HarvestNotStarted } from '../../harness/diagnostics/fai
 import { SupervisorNeeded } from '../../harness/diagnostics/supervisor-needed.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import type { ContainerSystem } from '../../harness/systems/container-system.ts';
 import { isSupervisorPlatform } from '../../harness/systems/native-platform.ts';
+import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
 import { displayText } from '../../history/display.ts';
 import { readHarvest, type StoredHarvest } from '../harvest/stored-harvest.ts';
 import { furtherVariablesOf } from '../harvest/suite-variables.ts';

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { blockOf, refusalOf, withPaths } from '../../engine/fleet/block.ts';
+import { blockOf, refusalOf, withPaths } from '../../engine/queue/block.ts';
 import { createRegistry } from '../../engine/registry.ts';
 import { defaultSpec } from '../../harness/spec/spec.ts';
 import { idleMsMax, TrialPools } from './trial-pools.ts';

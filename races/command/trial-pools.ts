@@ -7,8 +7,8 @@ import { getOrInsert } from '../../checkers/group-by.ts';
 import { builtFile } from '../../engine/built-file.ts';
 import type { RunPool } from '../../engine/runs/run-pool.ts';
 import type { Results } from '../../harness/results/results.ts';
+import { startPool } from '../../harness/run/worker-pool.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import { startPool } from '../../harness/support/worker-pool.ts';
 import { createImageFolder } from '../../runtime/sim/linux/checkpoint/image-folder.ts';
 
 /** The queue does not announce the end of a search, so its pool is closed after this time without a trial. */
@@ -16,7 +16,7 @@ export const idleMsMax = 120_000;
 
 export async function startTrialPool(width: number): Promise<RunPool> {
   const folder = await createImageFolder();
-  const threads: RunPool = startPool(builtFile('engine/runs/run-worker.js'), width, folder?.threadData);
+  const threads: RunPool = startPool(builtFile('engine/workers/run-worker.js'), width, folder?.threadData);
   return { run: threads.run, close: () => threads.close().finally(() => folder?.remove()) };
 }
 

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { ContainerPlan } from '../../harness/systems/container-system.ts';
+import type { ContainerPlan } from '../../harness/systems/server-definition.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 

@@ -1,6 +1,6 @@
 /** Finds the action of a request in APIs that have one path for many, such as JSON-RPC and `?action=pay`. */
 
-import { type HttpRequest, headerOf, jsonOf } from '../../harness/statements/http-messages.ts';
+import { type HttpRequest, headerOf, jsonOf } from '../../application/http/http-messages.ts';
 
 type Field = readonly [name: string, value: unknown];
 

@@ -1,6 +1,6 @@
 /** Finds the columns that an SQL statement updates, and those that it compares by order. It reads tokens, so any dialect works. */
 
-import { isComment, tokensOf } from '../../harness/sql/sql-tokens.ts';
+import { isComment, tokensOf } from '../../application/sql/sql-tokens.ts';
 import { cachedByText } from '../../harness/support/text-cache.ts';
 import type { ColumnUse } from '../serial/allowances/claims.ts';
 

@@ -1,6 +1,6 @@
 /** Visits and replaces the whole values of a request's fields, and keeps all its other bytes. */
 
-import { type HttpRequest, headerOf } from '../../harness/statements/http-messages.ts';
+import { type HttpRequest, headerOf } from '../../application/http/http-messages.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 
 /** A value in a URL, a header, a form, JSON, or a page. */

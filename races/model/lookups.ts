@@ -1,9 +1,9 @@
 /** Finds the values by which a request names its rows. These are guesses, which only choose and address other requests. */
 
-import { contentOf, isString, tokensOf } from '../../harness/sql/sql-tokens.ts';
-import type { DecodedRequest, ExactValue, SqlRequest } from '../../harness/statements/decoded-request.ts';
-import type { Resources } from '../../harness/statements/footprint.ts';
-import { type HttpMessage, type HttpRequest, textOf } from '../../harness/statements/http-messages.ts';
+import { type HttpMessage, type HttpRequest, textOf } from '../../application/http/http-messages.ts';
+import { contentOf, isString, tokensOf } from '../../application/sql/sql-tokens.ts';
+import type { Resources } from '../../application/statements/footprint.ts';
+import type { DecodedRequest, ExactValue, SqlRequest } from '../../harness/recording/decoded-request.ts';
 import type { Change } from '../serial/outcome.ts';
 import { decoded } from './fields.ts';
 import { withValues } from './values.ts';

@@ -1,8 +1,8 @@
 /** Names for requests and Redis keys that stay the same between runs. */
 
+import { graphqlOperationOf } from '../../application/http/graphql.ts';
+import type { HttpRequest } from '../../application/http/http-messages.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
-import { graphqlOperationOf } from '../../harness/statements/graphql.ts';
-import type { HttpRequest } from '../../harness/statements/http-messages.ts';
 import { truncate } from '../../history/display.ts';
 import { uuidPattern } from '../serial/generated-values.ts';
 import { actionsOf } from './actions.ts';

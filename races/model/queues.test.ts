@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest';
-import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
-import { SqlFootprints } from '../../harness/statements/sql-footprint.ts';
+import { loadSqlParser } from '../../application/sql/sql-parser.ts';
+import { SqlFootprints } from '../../application/statements/sql-footprint.ts';
 import { matcherOf } from '../serial/generated-values.ts';
 import { keyPatternOf } from './names.ts';
 import { losesJobOnKill, QueueRecognizer, queuePlacesOf } from './queues.ts';

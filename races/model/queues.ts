@@ -3,10 +3,10 @@
  * the columns of its tables, or by the form of its commands, which also show its prefix. A name alone leaves no data out.
  */
 
+import type { Footprint } from '../../application/statements/footprint.ts';
 import { groupBy } from '../../checkers/group-by.ts';
+import type { DecodedRequest } from '../../harness/recording/decoded-request.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
-import type { DecodedRequest } from '../../harness/statements/decoded-request.ts';
-import type { Footprint } from '../../harness/statements/footprint.ts';
 import { keyPatternOf } from './names.ts';
 import type { Installation, QueueUse } from './queues/installation.ts';
 import { redisQueues } from './queues/redis-queues.ts';

@@ -1,10 +1,10 @@
 /** Finds the patterns of the keys that a Redis command uses. */
 
+import { type Footprint, withoutResources } from '../../application/statements/footprint.ts';
+import { controlsOf } from '../../application/statements/transaction-control.ts';
+import type { RedisRequest } from '../../harness/recording/decoded-request.ts';
 import { siteNamesOf } from '../../harness/recording/site-names.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
-import type { RedisRequest } from '../../harness/statements/decoded-request.ts';
-import { type Footprint, withoutResources } from '../../harness/statements/footprint.ts';
-import { controlsOf } from '../../harness/statements/transaction-control.ts';
 import { keyPatternOf } from './names.ts';
 
 const withoutKey =

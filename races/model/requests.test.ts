@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { graphqlReplyKindOf } from '../../harness/statements/graphql.ts';
+import { graphqlReplyKindOf } from '../../application/http/graphql.ts';
 import { requestNameOf } from './names.ts';
 import { valuesOf, withValues } from './values.ts';
 

@@ -4,9 +4,9 @@
  * never stored or shown.
  */
 
-import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
-import type { Access, Protocol } from '../../harness/statements/access.ts';
-import type { HttpRequest, HttpResponse } from '../../harness/statements/http-messages.ts';
+import type { HttpRequest, HttpResponse } from '../../application/http/http-messages.ts';
+import type { Access, Protocol } from '../../application/statements/access.ts';
+import type { ApplicationStep } from '../../harness/explanations/application-trace.ts';
 import type { ColumnUse } from '../serial/allowances/claims.ts';
 import type { DataRules } from '../serial/generated-values.ts';
 import type { Change, Outcome, Reply, RunContext } from '../serial/outcome.ts';

@@ -1,13 +1,13 @@
 /** Finds the values that a later request may take from an exchange, and replaces them with those of another run. */
 
-import { getOrInsert } from '../../checkers/group-by.ts';
 import {
   type HttpMessage,
   type HttpRequest,
   type HttpResponse,
   headerOf,
   jsonOf,
-} from '../../harness/statements/http-messages.ts';
+} from '../../application/http/http-messages.ts';
+import { getOrInsert } from '../../checkers/group-by.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import type { Json } from '../serial/outcome.ts';
 import { decoded, type Field } from './fields.ts';

@@ -1,6 +1,6 @@
 /** Arranges the steps of a finding for the lane viewer. */
 
-import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
+import type { ApplicationStep } from '../../harness/explanations/application-trace.ts';
 import { capitalize } from '../../history/display.ts';
 import { laneTraceOf, titlesOf } from '../../reports/application/lanes.ts';
 import { tablesWritten } from '../../reports/application/transactions.ts';

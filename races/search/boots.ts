@@ -1,8 +1,8 @@
 /** Decides which trials of a test share a boot, and builds their specs. */
 
 import { withOptions } from '../../harness/options/spec-options.ts';
+import { supervisesTrials } from '../../harness/results/boot-plan.ts';
 import type { Results } from '../../harness/results/results.ts';
-import { supervisesTrials } from '../../harness/run/boot-plan.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { caseAt } from '../model/harvest/case-positions.ts';

@@ -1,7 +1,7 @@
 /** Keeps those requests of a harvest's derived cases that the recording shows to be worth racing. */
 
+import { conflicts, resourcesOf } from '../../application/statements/access.ts';
 import { groupBy } from '../../checkers/group-by.ts';
-import { conflicts, resourcesOf } from '../../harness/statements/access.ts';
 import { Gaps } from '../model/gaps.ts';
 import { caseAt } from '../model/harvest/case-positions.ts';
 import { mayApproachLimit } from '../model/harvest/repetitions.ts';

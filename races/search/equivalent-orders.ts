@@ -5,7 +5,7 @@
  * The orders are postponed instead of skipped, because the requests may also share memory.
  */
 
-import { overlaps, resourcesOf } from '../../harness/statements/access.ts';
+import { overlaps, resourcesOf } from '../../application/statements/access.ts';
 import { descriptorOf } from '../../harness/systems/databases.ts';
 import type { Statement } from '../model/trial.ts';
 import { likelyStages, type Point, pointsOf, type StagedOrder } from './orders.ts';

@@ -1,8 +1,8 @@
 /** Says what a confirmed run has left behind. It never says that this is harmful. */
 
-import { sentencesOfCause } from '../../harness/causes/cause-draft.ts';
-import { shownStep } from '../../harness/causes/step-details.ts';
-import { CredentialFinder } from '../../harness/secrets/credential-finder.ts';
+import { sentencesOfCause } from '../../application/causes/cause-draft.ts';
+import { shownStep } from '../../application/causes/step-details.ts';
+import { CredentialFinder } from '../../application/credentials/credential-finder.ts';
 import { secrecyOf } from '../../harness/secrets/credential-names.ts';
 import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
 import { couldBeSecret, maskCredentials, secretMask, withCredentialsMasked } from '../../harness/secrets/secrets.ts';

@@ -3,7 +3,7 @@
  * the order of the search's tasks, so several workers get the findings that one would.
  */
 
-import { overlaps, resourcesOf } from '../../harness/statements/access.ts';
+import { overlaps, resourcesOf } from '../../application/statements/access.ts';
 import { forms } from '../model/forms.ts';
 import type { RaceFinding, RaceIdentity, RacePair, RaceSettings } from '../model/results.ts';
 import { rankOfSymptom } from '../model/symptoms.ts';

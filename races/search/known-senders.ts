@@ -1,7 +1,7 @@
 /** Decides whether a traced run says enough about the senders of its statements to explain a finding. */
 
-import { isCommit } from '../../harness/causes/statements.ts';
-import { overlaps } from '../../harness/statements/access.ts';
+import { isCommit } from '../../application/causes/statements.ts';
+import { overlaps } from '../../application/statements/access.ts';
 import type { Background, Observation } from '../model/trial.ts';
 
 /** Whether each statement about data that the run writes has its request and its source line. Only those can be part of a cause. */

@@ -1,6 +1,6 @@
 /** Chooses the statements at which requests are held, from the statements of their serial runs. */
 
-import { conflicts, overlaps, resourcesOf } from '../../harness/statements/access.ts';
+import { conflicts, overlaps, resourcesOf } from '../../application/statements/access.ts';
 import { descriptorOf, isSqlProtocol } from '../../harness/systems/databases.ts';
 import type { HoldPoint, RaceOrder } from '../model/results.ts';
 import type { Statement } from '../model/trial.ts';

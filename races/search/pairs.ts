@@ -1,7 +1,7 @@
 /** Chooses the requests of a test that are raced, and ranks them by how likely they are to have a race. */
 
+import { conflicts, overlaps } from '../../application/statements/access.ts';
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
-import { conflicts, overlaps } from '../../harness/statements/access.ts';
 import { Gaps } from '../model/gaps.ts';
 import type { JobFault } from '../model/jobs.ts';
 import type { RaceForm } from '../model/results.ts';

@@ -1,8 +1,8 @@
 /** Chooses the recorded requests that are sent after a race, to see whether its data breaks them. */
 
+import type { HttpRequest } from '../../application/http/http-messages.ts';
+import { overlaps } from '../../application/statements/access.ts';
 import { groupBy } from '../../checkers/group-by.ts';
-import { overlaps } from '../../harness/statements/access.ts';
-import type { HttpRequest } from '../../harness/statements/http-messages.ts';
 import { type Lookup, readdressed } from '../model/lookups.ts';
 import { requestNameOf } from '../model/names.ts';
 import type { Probe } from '../model/trial.ts';

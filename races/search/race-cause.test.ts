@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { inconclusive } from '../../harness/causes/intervention.ts';
 import {
   crash,
   failingRun,
@@ -14,7 +13,8 @@ import {
   sql,
   stepsOf,
   unknownRun,
-} from '../../harness/causes/testing/built-steps.ts';
+} from '../../application/causes/testing/built-steps.ts';
+import { inconclusive } from '../../harness/spec/intervention.ts';
 import { RaceCause } from './race-cause.ts';
 
 const before = (step, fields) => ({ site: stepsOf([step])[0].site, skip: 0, ...fields });

@@ -1,11 +1,9 @@
 /** Finds the cause of a difference by moving the hold or the crash that shows it. */
 
-import type { ApplicationStep, Cause } from '../../harness/causes/application-trace.ts';
-import { CauseDraft } from '../../harness/causes/cause-draft.ts';
-import { type Conflict, confirmedConflict } from '../../harness/causes/conflict.ts';
-import { causeOfConflict } from '../../harness/causes/conflict-cause.ts';
-import { causeOfInterruption } from '../../harness/causes/fault-cause.ts';
-import type { ChangedRun } from '../../harness/causes/intervention.ts';
+import { CauseDraft } from '../../application/causes/cause-draft.ts';
+import { type Conflict, confirmedConflict } from '../../application/causes/conflict.ts';
+import { causeOfConflict } from '../../application/causes/conflict-cause.ts';
+import { causeOfInterruption } from '../../application/causes/fault-cause.ts';
 import {
   hasFailed,
   haveSameSender,
@@ -16,7 +14,9 @@ import {
   ranked,
   Statements,
   touches,
-} from '../../harness/causes/statements.ts';
+} from '../../application/causes/statements.ts';
+import type { ApplicationStep, Cause } from '../../harness/explanations/application-trace.ts';
+import type { ChangedRun } from '../../harness/spec/intervention.ts';
 import type { HoldPoint, RaceFinding } from '../model/results.ts';
 import { isAboutData } from '../serial/outcome.ts';
 import type { Suspect } from './comparison.ts';

@@ -1,8 +1,8 @@
 /** Tests which runs count as evidence for the cause of a race. */
 
 import { describe, expect, test } from 'vitest';
-import { inconclusive } from '../../harness/causes/intervention.ts';
-import { crash, held, insert, stepsOf } from '../../harness/causes/testing/built-steps.ts';
+import { crash, held, insert, stepsOf } from '../../application/causes/testing/built-steps.ts';
+import { inconclusive } from '../../harness/spec/intervention.ts';
 import { exactRules } from '../serial/generated-values.ts';
 import { Comparison } from './comparison.ts';
 import { causeOfJobFault, causeOfRepetition } from './jobs/repetition-cause.ts';

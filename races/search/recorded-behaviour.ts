@@ -1,6 +1,6 @@
 /** Checks that an experiment has not changed what its requests do. */
 
-import { overlaps, resourcesOf } from '../../harness/statements/access.ts';
+import { overlaps, resourcesOf } from '../../application/statements/access.ts';
 import { mayBeginJob } from '../model/jobs.ts';
 import type { Background, Statement } from '../model/trial.ts';
 import { isWords } from '../serial/generated-values.ts';

@@ -4,8 +4,8 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
+import { resourcesOf } from '../../application/statements/access.ts';
 import { groupBy } from '../../checkers/group-by.ts';
-import { resourcesOf } from '../../harness/statements/access.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import type { Change, Json, Row } from '../serial/outcome.ts';
 import type { Suspect } from './comparison.ts';

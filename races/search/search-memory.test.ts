@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest';
-import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
-import { AccessReader } from '../../harness/statements/access.ts';
+import { loadSqlParser } from '../../application/sql/sql-parser.ts';
+import { AccessReader } from '../../application/statements/access.ts';
 import { emptyOrderState } from '../model/order-state.ts';
 import { agendaOf } from './agenda.ts';
 import { SearchMemory } from './search-memory.ts';

@@ -1,7 +1,7 @@
 /** Runs the experiments of two requests. Each serial order is run once, and only when a comparison needs it. */
 
+import { overlaps, resourcesOf, withoutWritesTo } from '../../application/statements/access.ts';
 import { getOrInsert } from '../../checkers/group-by.ts';
-import { overlaps, resourcesOf, withoutWritesTo } from '../../harness/statements/access.ts';
 import { displayList } from '../../history/display.ts';
 import { writtenTablesOf } from '../model/statement-interior.ts';
 import type { Experiment, Script, SerialScript, Statement } from '../model/trial.ts';

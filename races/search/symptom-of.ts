@@ -1,6 +1,6 @@
 /** Finds the strongest evidence that a difference is harmful. */
 
-import { resourcesOf } from '../../harness/statements/access.ts';
+import { resourcesOf } from '../../application/statements/access.ts';
 import type { RaceForm } from '../model/results.ts';
 import type { RaceSymptom } from '../model/symptoms.ts';
 import { isAboutData, type Outcome, type TableDifference } from '../serial/outcome.ts';

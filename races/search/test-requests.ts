@@ -1,7 +1,7 @@
 /** Derives from two recordings what each request of a test does. */
 
-import { conflicts, overlaps, resourcesOf, withoutWritesTo } from '../../harness/statements/access.ts';
-import { type HttpRequest, identifiesUser } from '../../harness/statements/http-messages.ts';
+import { type HttpRequest, identifiesUser } from '../../application/http/http-messages.ts';
+import { conflicts, overlaps, resourcesOf, withoutWritesTo } from '../../application/statements/access.ts';
 import { isWarm } from '../model/harvest/case-positions.ts';
 import type { AwaitedJob } from '../model/jobs.ts';
 import { requestNameOf, withoutAction, withoutRowNames } from '../model/names.ts';

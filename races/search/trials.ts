@@ -5,7 +5,7 @@ import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
 import { type GapCode, gapKinds } from '../model/gaps.ts';
 import type { RequestSource } from '../model/request-source.ts';
 import type { Experiment, Observation, Trial, TrialReport } from '../model/trial.ts';

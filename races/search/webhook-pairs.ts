@@ -1,6 +1,6 @@
 /** Chooses the repetitions of the requests that a target marks as webhooks. */
 
-import { conflicts } from '../../harness/statements/access.ts';
+import { conflicts } from '../../application/statements/access.ts';
 import { matchesRoute } from '../serial/routes.ts';
 import { followersOf } from './followers.ts';
 import { polledTablesOf, type TestJob } from './jobs/test-jobs.ts';

@@ -2,7 +2,7 @@
 
 import { getOrInsert } from '../../checkers/group-by.ts';
 import type { Link } from '../../harness/spec/fault.ts';
-import type { ContainerPlan, ContainerSystem } from '../../harness/systems/container-system.ts';
+import type { ContainerPlan, ContainerSystem } from '../../harness/systems/server-definition.ts';
 import { plansOf } from '../../harness/systems/validate-target.ts';
 import { matchesKnown } from '../model/known-programs.ts';
 import type { TrialSetting } from './setting.ts';

@@ -1,6 +1,6 @@
 /** Keeps the requests and responses of a run, from which a recorded request gets this run's generated values. */
 
-import type { HttpRequest, HttpResponse } from '../../harness/statements/http-messages.ts';
+import type { HttpRequest, HttpResponse } from '../../application/http/http-messages.ts';
 import { decompressed } from '../../runtime/user-tests/application.ts';
 import type { Position, Replay } from '../model/trial.ts';
 import { valuesOf, withValues } from '../model/values.ts';

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { HttpRequest } from '../../harness/statements/http-messages.ts';
+import type { HttpRequest } from '../../application/http/http-messages.ts';
 import { Application } from '../../runtime/user-tests/application.ts';
 import type { TestClient } from '../../runtime/user-tests/test-client.ts';
 import { changedRowOf, readdressed } from '../model/lookups.ts';

@@ -1,6 +1,6 @@
 /** Sends a request of the test, without letting a stream or a long poll block the requests after it. */
 
-import type { HttpRequest, HttpResponse } from '../../harness/statements/http-messages.ts';
+import type { HttpRequest, HttpResponse } from '../../application/http/http-messages.ts';
 import type { Application } from '../../runtime/user-tests/application.ts';
 import type { TestClient } from '../../runtime/user-tests/test-client.ts';
 

@@ -1,9 +1,9 @@
 /** Watches what an application does by itself after its test. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { overlaps } from '../../application/statements/access.ts';
 import { groupBy } from '../../checkers/group-by.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
-import { overlaps } from '../../harness/statements/access.ts';
 import { mayBeginJob } from '../model/jobs.ts';
 import { matchesKnown } from '../model/known-programs.ts';
 import type { Recording, Statement } from '../model/trial.ts';

@@ -1,8 +1,8 @@
 /** Records a test's requests with what each reads and writes, and then what the application does by itself. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { resourcesOf } from '../../harness/statements/access.ts';
-import type { HttpResponse } from '../../harness/statements/http-messages.ts';
+import type { HttpResponse } from '../../application/http/http-messages.ts';
+import { resourcesOf } from '../../application/statements/access.ts';
 import { Application, decompressed } from '../../runtime/user-tests/application.ts';
 import type { RequestHandler } from '../../runtime/user-tests/test-proxy.ts';
 import { deviationFromTest, missingWrites } from '../model/harvest/deviation.ts';

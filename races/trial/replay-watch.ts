@@ -1,8 +1,8 @@
 /** Collects what the server says during a harvested request, in case the request fails to replay. */
 
 import { stripVTControlCharacters } from 'node:util';
+import type { HttpResponse } from '../../application/http/http-messages.ts';
 import { maskCredentials, maskOfRun } from '../../harness/secrets/secrets.ts';
-import type { HttpResponse } from '../../harness/statements/http-messages.ts';
 import { displayText, truncate } from '../../history/display.ts';
 import { decompressed } from '../../runtime/user-tests/application.ts';
 import { errorIn, quoteReply, quoteServer, type ReplayEvidence } from '../model/harvest/failed-replay.ts';

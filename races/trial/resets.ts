@@ -1,6 +1,6 @@
 /** Tells a request with which a test resets the application's data from one that saves a whole list. */
 
-import { type HttpRequest, textOf } from '../../harness/statements/http-messages.ts';
+import { type HttpRequest, textOf } from '../../application/http/http-messages.ts';
 import type { Statement } from '../model/trial.ts';
 import type { Change } from '../serial/outcome.ts';
 

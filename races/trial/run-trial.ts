@@ -1,4 +1,4 @@
-import { CredentialFinder } from '../../harness/secrets/credential-finder.ts';
+import { CredentialFinder } from '../../application/credentials/credential-finder.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import { QueueRecognizer } from '../model/queues.ts';
 import type { TrialReport } from '../model/trial.ts';

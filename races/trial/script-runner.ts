@@ -6,9 +6,9 @@
  */
 
 import { stripVTControlCharacters } from 'node:util';
+import type { HttpRequest } from '../../application/http/http-messages.ts';
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import { maskCredentials } from '../../harness/secrets/secrets.ts';
-import type { HttpRequest } from '../../harness/statements/http-messages.ts';
 import { takesLock } from '../model/jobs.ts';
 import type { Observation, Statement } from '../model/trial.ts';
 import type { DataWatch } from './data/data-watch.ts';

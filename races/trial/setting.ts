@@ -1,7 +1,7 @@
+import type { CredentialFinder } from '../../application/credentials/credential-finder.ts';
+import type { Test } from '../../harness/run/resolved-test.ts';
 import type { Scenario, ScenarioContext } from '../../harness/scenarios/scenario.ts';
-import type { CredentialFinder } from '../../harness/secrets/credential-finder.ts';
-import type { Test } from '../../harness/spec/resolved-test.ts';
-import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
 import type { NamedNode } from '../../runtime/cluster/addresses.ts';
 import type { Holds } from '../../runtime/holds/holds.ts';
 import type { StartClient } from '../../runtime/os/start-client.ts';

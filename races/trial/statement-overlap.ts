@@ -7,7 +7,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
+import type { ApplicationStep } from '../../harness/explanations/application-trace.ts';
 import type { StatementInterior, WrittenTable } from '../model/statement-interior.ts';
 import type { WriteBarrier } from './data/store.ts';
 import type { ExpandedStatement, StoredCode } from './data/stored-code.ts';

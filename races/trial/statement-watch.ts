@@ -1,9 +1,9 @@
 /** Sees every statement that a node sends, and decides when it is delivered. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type Access, AccessReader } from '../../application/statements/access.ts';
+import type { SqlRequest } from '../../harness/recording/decoded-request.ts';
 import { scenarioSender } from '../../harness/scenarios/hold.ts';
-import { type Access, AccessReader } from '../../harness/statements/access.ts';
-import type { SqlRequest } from '../../harness/statements/decoded-request.ts';
 import { isSqlProtocol, protocolOfUrl } from '../../harness/systems/databases.ts';
 import { roleOf } from '../../harness/systems/roles.ts';
 import type { Decision, GatedRequest } from '../../runtime/holds/gates.ts';

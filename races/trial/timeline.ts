@@ -1,11 +1,11 @@
 /** The steps of an experiment, for its explanation. */
 
+import { stackTag } from '../../application/causes/calling-frames.ts';
+import { accessOf, callerOf, outcomeOf } from '../../application/causes/step-details.ts';
+import { shownTextOf } from '../../application/statements/shown-text.ts';
 import { groupBy } from '../../checkers/group-by.ts';
-import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
-import { stackTag } from '../../harness/causes/calling-frames.ts';
-import { accessOf, callerOf, outcomeOf } from '../../harness/causes/step-details.ts';
+import type { ApplicationStep } from '../../harness/explanations/application-trace.ts';
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
-import { shownTextOf } from '../../harness/statements/shown-text.ts';
 import type { SeenStatement } from './statement-watch.ts';
 
 const stepsMax = 10_000;

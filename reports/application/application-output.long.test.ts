@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../cli/testing/ftest.ts';
 import { ftestHere } from '../../cli/testing/here.ts';
-import { describeFailure } from '../../engine/fault-test.ts';
+import { describeFailure } from '../../engine/test-runners/fault-test.ts';
 import { defineScenario, defineTarget } from '../../index.ts';
 import { protocolVocabulary } from '../testing/sample-application.ts';
 

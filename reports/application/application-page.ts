@@ -1,6 +1,6 @@
 /** Renders the report of an application's run: the failure, its cause, and the steps, followed by the logs and the setup. */
 
-import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
+import type { ApplicationStep } from '../../harness/explanations/application-trace.ts';
 import { nodeIdsOf } from '../../harness/spec/spec.ts';
 import { capitalize, displayText, displayTime } from '../../history/display.ts';
 import { readFaults } from '../explain/fault-windows.ts';

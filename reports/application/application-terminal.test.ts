@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { quoteLog } from '../../harness/diagnostics/log-tail.ts';
+import { quoteLog } from '../../harness/results/log-tail.ts';
 import { renderRace } from '../../races/report/races-terminal.ts';
 import { renderHtml } from '../html/html.ts';
 import { ProgressTracker, progressLine } from '../terminal/progress.ts';

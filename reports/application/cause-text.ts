@@ -1,6 +1,11 @@
 /** Renders the cause of a failure as text. */
 
-import { type CallingFrame, type Cause, type CauseStep, letterOf } from '../../harness/causes/application-trace.ts';
+import {
+  type CallingFrame,
+  type Cause,
+  type CauseStep,
+  letterOf,
+} from '../../harness/explanations/application-trace.ts';
 import { displayText, plural, wrap } from '../../history/display.ts';
 import { SummaryWriter, type Terminal } from '../terminal/summary-writer.ts';
 

@@ -1,6 +1,6 @@
 /** Renders the cause of a failure in a report. */
 
-import { type Cause, type CauseStep, letterOf } from '../../harness/causes/application-trace.ts';
+import { type Cause, type CauseStep, letterOf } from '../../harness/explanations/application-trace.ts';
 import { displayText } from '../../history/display.ts';
 import { type Markup, markup, type Part } from '../html/markup.ts';
 import { describeFrames } from './cause-text.ts';

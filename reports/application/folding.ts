@@ -1,7 +1,7 @@
 /** Chooses the steps that a report shows at first. */
 
 import { groupBy } from '../../checkers/group-by.ts';
-import type { ApplicationStep, Cause } from '../../harness/causes/application-trace.ts';
+import type { ApplicationStep, Cause } from '../../harness/explanations/application-trace.ts';
 import type { StepRange } from '../html/lane-trace.ts';
 import { connectionOf } from './transactions.ts';
 

@@ -1,10 +1,10 @@
 /** Arranges the steps of an application for the lane viewer. */
 
+import { startOf } from '../../application/causes/statements.ts';
+import { isSql, shortRequest } from '../../application/sql/short-sql.ts';
+import { boundStatementOf } from '../../application/sql/sql-parameters.ts';
 import { getOrInsert } from '../../checkers/group-by.ts';
-import { type ApplicationStep, type Cause, letterOf } from '../../harness/causes/application-trace.ts';
-import { startOf } from '../../harness/causes/statements.ts';
-import { isSql, shortRequest } from '../../harness/sql/short-sql.ts';
-import { boundStatementOf } from '../../harness/sql/sql-parameters.ts';
+import { type ApplicationStep, type Cause, letterOf } from '../../harness/explanations/application-trace.ts';
 import { displayMs } from '../../history/display.ts';
 import { locationsIn } from '../explain/source-excerpts.ts';
 import type { Excerpts, LaneStep, LaneTrace } from '../html/lane-trace.ts';

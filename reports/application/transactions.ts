@@ -1,8 +1,8 @@
 /** Finds the transactions among an application's steps. */
 
-import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
-import { firstWordOf } from '../../harness/sql/sql-tokens.ts';
-import { controlsOf } from '../../harness/statements/transaction-control.ts';
+import { firstWordOf } from '../../application/sql/sql-tokens.ts';
+import { controlsOf } from '../../application/statements/transaction-control.ts';
+import type { ApplicationStep } from '../../harness/explanations/application-trace.ts';
 import type { StepRange } from '../html/lane-trace.ts';
 
 /** The steps that version 0.4 has stored have only their text. */

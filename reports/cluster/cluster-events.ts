@@ -1,8 +1,8 @@
 /** Collects the events on all nodes up to a violation, and ranks them. Each kind gets a share of the first ranks. */
 
 import { groupBy } from '../../checkers/group-by.ts';
-import type { ClusterEvent, ClusterTrace } from '../../harness/causes/cluster-trace.ts';
-import type { NodeEvent } from '../../harness/causes/node-event.ts';
+import type { ClusterEvent, ClusterTrace } from '../../harness/explanations/cluster-trace.ts';
+import type { NodeEvent } from '../../harness/explanations/node-event.ts';
 import { lostFileSteps, mostRelevantLosses } from '../../harness/recording/lost-file-steps.ts';
 import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 import type { Results } from '../../harness/results/results.ts';

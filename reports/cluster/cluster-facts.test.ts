@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { quoteLog } from '../../harness/diagnostics/log-tail.ts';
+import { quoteLog } from '../../harness/results/log-tail.ts';
 import { inverseOf } from '../../harness/spec/fault.ts';
 import { History } from '../../history/history.ts';
 import { withHeadline } from '../explain/headline.ts';

@@ -1,9 +1,9 @@
 /** Adds the facts that only a failed run of servers has to its results. */
 
-import type { NodeEvent } from '../../harness/causes/node-event.ts';
+import type { NodeEvent } from '../../harness/explanations/node-event.ts';
 import type { Headline, Results } from '../../harness/results/results.ts';
+import type { Test } from '../../harness/run/resolved-test.ts';
 import { beginsFault, faultOpsOf } from '../../harness/spec/fault.ts';
-import type { Test } from '../../harness/spec/resolved-test.ts';
 import type { History } from '../../history/history.ts';
 import { clusterTraceOf } from './cluster-events.ts';
 import { describeLastFailures } from './last-failures.ts';

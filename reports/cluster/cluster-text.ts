@@ -1,7 +1,7 @@
 /** The wording of a cluster's trace. It states facts, and claims no cause. */
 
 import { groupBy } from '../../checkers/group-by.ts';
-import type { ClusterEvent, ClusterTrace } from '../../harness/causes/cluster-trace.ts';
+import type { ClusterEvent, ClusterTrace } from '../../harness/explanations/cluster-trace.ts';
 import { messageOf } from '../../harness/recording/log-kinds.ts';
 import { displayList, displayText, displayTime, plural, truncate } from '../../history/display.ts';
 

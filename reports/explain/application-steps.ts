@@ -1,12 +1,12 @@
 /** Turns the recorded steps and the faults of a scenario's or an audit's run into the trace of an application. */
 
+import { accessOf, callerOf, outcomeOf } from '../../application/causes/step-details.ts';
+import { type Access, AccessReader } from '../../application/statements/access.ts';
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
-import type { ApplicationStep, ApplicationTrace } from '../../harness/causes/application-trace.ts';
-import { accessOf, callerOf, outcomeOf } from '../../harness/causes/step-details.ts';
+import type { ApplicationStep, ApplicationTrace } from '../../harness/explanations/application-trace.ts';
 import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 import { scenarioService } from '../../harness/scenarios/scenario.ts';
 import { isFaultOp } from '../../harness/spec/fault.ts';
-import { type Access, AccessReader } from '../../harness/statements/access.ts';
 import { isDatabaseProtocol } from '../../harness/systems/databases.ts';
 import { displayValue } from '../../history/display.ts';
 import { nsPerMs } from '../../history/time-units.ts';

@@ -1,10 +1,10 @@
 /** The explanation of a cluster's finding. It calls a crash the cause only if changing it has made the violation disappear. */
 
-import { type CrashWindow, isConfirmed } from '../../harness/causes/crash-window.ts';
-import type { LogComparison } from '../../harness/causes/log-comparison.ts';
-import type { NodeEvent } from '../../harness/causes/node-event.ts';
-import type { UnsyncedWrites } from '../../harness/causes/unsynced-writes.ts';
-import type { RunChange, Variations } from '../../harness/causes/variations.ts';
+import { type CrashWindow, isConfirmed } from '../../harness/explanations/crash-window.ts';
+import type { LogComparison } from '../../harness/explanations/log-comparison.ts';
+import type { NodeEvent } from '../../harness/explanations/node-event.ts';
+import type { UnsyncedWrites } from '../../harness/explanations/unsynced-writes.ts';
+import type { RunChange, Variations } from '../../harness/explanations/variations.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { displayText, displayTime, plural } from '../../history/display.ts';
 import { violationsOf, worstAnomaly } from './verdict.ts';

@@ -1,12 +1,12 @@
 /** Turns the steps of programs into events of a trace, and ranks them by their distance from the evidence. */
 
+import { shortRequest } from '../../application/sql/short-sql.ts';
 import { firstWhere } from '../../checkers/binary-search.ts';
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { summaryOfJsonLog } from '../../harness/recording/log-kinds.ts';
 import { lostFileSteps } from '../../harness/recording/lost-file-steps.ts';
 import { noteOf, type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 import { isFaultOp } from '../../harness/spec/fault.ts';
-import { shortRequest } from '../../harness/sql/short-sql.ts';
 import { displayTime, truncate } from '../../history/display.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { handshake, noiseIn, readableStep } from './program-noise.ts';

@@ -1,8 +1,8 @@
 /** Recognizes the steps of programs that add nothing to a trace. */
 
+import { isSql } from '../../application/sql/short-sql.ts';
+import { shownTextOf } from '../../application/statements/shown-text.ts';
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
-import { isSql } from '../../harness/sql/short-sql.ts';
-import { shownTextOf } from '../../harness/statements/shown-text.ts';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: colour codes start with an escape character
 const colourCode = /\x1b\[[\d;:]*[mK]/g;

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { getOrInsert } from '../../checkers/group-by.ts';
-import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
+import type { ApplicationStep } from '../../harness/explanations/application-trace.ts';
 import { maskCode } from '../../harness/secrets/code-secrets.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { truncate } from '../../history/display.ts';

@@ -8,7 +8,7 @@ import { readdir, readFile, realpath, stat } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { join, sep } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
+import { loadSqlParser } from '../../application/sql/sql-parser.ts';
 import { displayText } from '../../history/display.ts';
 import { readHistory } from '../../history/read.ts';
 import { renderRacesPage } from '../../races/report/races-page.ts';

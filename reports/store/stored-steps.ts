@@ -2,8 +2,8 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ApplicationTrace } from '../../harness/causes/application-trace.ts';
-import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
+import { loadSqlParser } from '../../application/sql/sql-parser.ts';
+import type { ApplicationTrace } from '../../harness/explanations/application-trace.ts';
 import { isRecord } from '../explain/field-text.ts';
 import type { Excerpts } from '../html/lane-trace.ts';
 import { NotARun, readJson } from './recorded-run.ts';

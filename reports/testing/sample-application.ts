@@ -1,6 +1,6 @@
 /** A fixed run of a scenario: two deposits, of which one is lost. */
 
-import type { ApplicationStep, Cause } from '../../harness/causes/application-trace.ts';
+import type { ApplicationStep, Cause } from '../../harness/explanations/application-trace.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { defaultSpec } from '../../harness/spec/spec.ts';
 import { History } from '../../history/history.ts';

@@ -2,7 +2,6 @@
 
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
-import type { Endpoint } from '../../harness/systems/container-system.ts';
 import type { SqlProtocol } from '../../harness/systems/database-protocol.ts';
 import {
   anyTitleOf,
@@ -11,6 +10,7 @@ import {
   protocolOfUrl,
   sqlDescriptors,
 } from '../../harness/systems/databases.ts';
+import type { Endpoint } from '../../harness/systems/server-definition.ts';
 import type { StandInState } from '../../harness/systems/stand-ins.ts';
 
 /** A node's endpoint, with its connection URL if it is a known database. */

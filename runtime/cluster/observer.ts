@@ -1,12 +1,12 @@
 /** Records a real-time run's coverage points, assertions, node changes, and logs, with times relative to the run's start. */
 
 import { performance } from 'node:perf_hooks';
+import { PostgresLogMask } from '../../application/credentials/sql-secrets.ts';
 import { getOrInsert } from '../../checkers/group-by.ts';
 import { requestLog } from '../../harness/recording/program-steps.ts';
 import type { ScenarioCounts } from '../../harness/results/activity.ts';
 import { AssertionLog, assertionPrefix, coverageOf } from '../../harness/results/assertions.ts';
 import type { ExcusedExit, Execution, Journal, NodeChange } from '../../harness/run/interfaces.ts';
-import { PostgresLogMask } from '../../harness/secrets/sql-secrets.ts';
 import type { RealNode } from './real-nodes.ts';
 
 export const machineNs = (): number => Math.round(performance.now() * 1_000_000);

@@ -1,8 +1,8 @@
 /** The parts that clusters on pipes and in pods share: their nodes, node faults, and the failure that ends a run. */
 
 import type { ClusterView, NodeState } from '../../harness/generators/generator.ts';
+import type { Test } from '../../harness/run/resolved-test.ts';
 import type { Fault } from '../../harness/spec/fault.ts';
-import type { Test } from '../../harness/spec/resolved-test.ts';
 import { isUpgrade, Versions } from '../rollout.ts';
 import { type FaultyNode, injectIntoNodes } from './node-faults.ts';
 import { nodeIn, primariesIn, type RealNode, stateIn } from './real-nodes.ts';

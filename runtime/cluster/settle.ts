@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Completion } from '../../harness/run/interfaces.ts';
 import type { Settle } from '../../harness/run/settling.ts';
-import type { Endpoint, ThirdPartySystem } from '../../harness/systems/container-system.ts';
+import type { Endpoint, ThirdPartySystem } from '../../harness/systems/server-definition.ts';
 import type { Op } from '../../history/op.ts';
 import { withTimeout } from '../with-timeout.ts';
 

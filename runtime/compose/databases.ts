@@ -2,9 +2,9 @@
 import { readdirSync } from 'node:fs';
 import { basename } from 'node:path';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
-import type { ContainerPlan } from '../../harness/systems/container-system.ts';
 import { allDescriptors, type Database } from '../../harness/systems/databases.ts';
 import type { ServerContainer } from '../../harness/systems/descriptors/descriptor.ts';
+import type { ContainerPlan } from '../../harness/systems/server-definition.ts';
 import { contentOf } from './variables.ts';
 
 export interface ServiceDatabase {

@@ -1,6 +1,6 @@
 /** Translates a container of a stack into the plan that the simulator starts. */
 import { containerPlanOf } from '../../harness/systems/container-settings.ts';
-import type { ContainerPlan } from '../../harness/systems/container-system.ts';
+import type { ContainerPlan } from '../../harness/systems/server-definition.ts';
 import type { UnpackedImage } from '../../harness/systems/unpacked-image.ts';
 import { extraHostsOf, unescaped } from './project.ts';
 import { mountsOf } from './service-mounts.ts';

@@ -5,7 +5,7 @@ import type { TestCommand } from '../../harness/generators/generator.ts';
 import { firstFlagSet } from '../../harness/options/spec-options.ts';
 import { coverageOf } from '../../harness/results/assertions.ts';
 import type { Completion, Execution, NodeExit } from '../../harness/run/interfaces.ts';
-import type { Test } from '../../harness/spec/resolved-test.ts';
+import type { Test } from '../../harness/run/resolved-test.ts';
 import { isFinalCommand, onRunningNodes, soloTimeoutMs } from '../../harness/systems/command-selection.ts';
 import { sqlDescriptors } from '../../harness/systems/databases.ts';
 import { describeMissingVariables, testCommands } from '../../harness/systems/stack.ts';

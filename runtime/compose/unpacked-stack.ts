@@ -1,6 +1,7 @@
 /** Adds to a stack's target what only its images reveal: ports, plans, and databases. */
-import type { ContainerPlan } from '../../harness/systems/container-system.ts';
+
 import { descriptorOfKind } from '../../harness/systems/databases.ts';
+import type { ContainerPlan } from '../../harness/systems/server-definition.ts';
 import { databaseOfPlan, type ServiceDatabase } from './databases.ts';
 import { plansOfStack, type StackImages } from './service-plan.ts';
 import { type Stack, type StackContainer, type StackSystem, withImagePorts, withResolvedStack } from './stack.ts';

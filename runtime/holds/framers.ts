@@ -4,8 +4,8 @@
  * read only lengths, and a request is decoded only on demand.
  */
 
+import type { DecodedRequest, TransactionState } from '../../harness/recording/decoded-request.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
-import type { DecodedRequest, TransactionState } from '../../harness/statements/decoded-request.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import type { Decoder, Exchanges } from '../protocols/decoder.ts';
 import { httpCallOf, httpDecoder } from '../protocols/http.ts';

@@ -1,9 +1,9 @@
 /** The holds of one run, from its scenario and its schedule. It decides on every request that a gate reports. */
 
 import type { Verdict } from '../../checkers/checker.ts';
+import type { Test } from '../../harness/run/resolved-test.ts';
 import { scenarioSender } from '../../harness/scenarios/hold.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
-import type { Test } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { Decision, GateControl, GatedRequest, GateEvent, GateOptions } from './gates.ts';
 import { describeRequest } from './matcher.ts';

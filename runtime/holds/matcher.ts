@@ -1,10 +1,11 @@
 /** Compares requests with a match, and remembers the closest ones in case none matches. */
+
+import { shownTextOf } from '../../application/statements/shown-text.ts';
 import { shortened } from '../../harness/recording/program-steps.ts';
 import { type RequestMatch, scenarioSender } from '../../harness/scenarios/hold.ts';
 import { nodesOfEnd, writeMatch } from '../../harness/schedule/hold-syntax.ts';
 import { secretMask } from '../../harness/secrets/secrets.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import { shownTextOf } from '../../harness/statements/shown-text.ts';
 import { plural } from '../../history/display.ts';
 import type { GatedRequest } from './gates.ts';
 

@@ -1,5 +1,6 @@
 import type { ClusterView } from '../../harness/generators/generator.ts';
 import type { Completion, Execution, NodeExit, Server } from '../../harness/run/interfaces.ts';
+import type { Test } from '../../harness/run/resolved-test.ts';
 import type { Settle } from '../../harness/run/settling.ts';
 import type {
   ConnectionFault,
@@ -10,7 +11,6 @@ import type {
   OperateFault,
   OperationCalls,
 } from '../../harness/spec/fault.ts';
-import type { Test } from '../../harness/spec/resolved-test.ts';
 import type { Op } from '../../history/op.ts';
 import type { NamedNode } from '../cluster/addresses.ts';
 import type { GateControl, GateOptions } from '../holds/gates.ts';

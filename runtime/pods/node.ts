@@ -2,8 +2,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NodeNotReady, RuntimeFailed } from '../../harness/diagnostics/failures.ts';
-import { LogTail } from '../../harness/diagnostics/log-tail.ts';
 import type { ScenarioCounts } from '../../harness/results/activity.ts';
+import { LogTail } from '../../harness/results/log-tail.ts';
 import type { Announce } from '../../harness/run/interfaces.ts';
 import type { DamagedFile, FileDamage } from '../../harness/spec/fault.ts';
 import { RealNode } from '../cluster/real-nodes.ts';

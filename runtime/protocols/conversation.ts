@@ -1,7 +1,7 @@
 /** Turns the bytes of one connection into steps. It guesses the protocol from the first bytes. */
 
+import type { DecodedRequest } from '../../harness/recording/decoded-request.ts';
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
-import type { DecodedRequest } from '../../harness/statements/decoded-request.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import type { Decoder } from './decoder.ts';
 import { httpDecoder } from './http.ts';

@@ -1,9 +1,9 @@
 /** The decoders of application protocols, which describe requests and responses for traces. */
 import { isUtf8 } from 'node:buffer';
-import type { ResultRows } from '../../harness/causes/application-trace.ts';
+import { maskedLengthMax, valueLengthMax } from '../../application/statements/shown-text.ts';
+import type { ResultRows } from '../../harness/explanations/application-trace.ts';
+import type { DecodedRequest, ExactValue, StatementResult } from '../../harness/recording/decoded-request.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
-import type { DecodedRequest, ExactValue, StatementResult } from '../../harness/statements/decoded-request.ts';
-import { maskedLengthMax, valueLengthMax } from '../../harness/statements/shown-text.ts';
 
 export interface Exchanges {
   /** Reports a request. Holds and I/O sites in stored schedules match this text, so it must not change between releases. */

@@ -1,6 +1,6 @@
 /** Decodes HTTP/1. Any write that does not start with a head is a message, so this also serves unknown protocols. */
 
-import type { HttpCall } from '../../harness/statements/decoded-request.ts';
+import type { HttpCall } from '../../harness/recording/decoded-request.ts';
 import { type Decoder, type Exchanges, payloadText } from './decoder.ts';
 import { bodyBytesMax, bodyText, ChunkReader } from './http-body.ts';
 

@@ -3,10 +3,10 @@
  * masks, so it must not change. People see the text of `shownTextOf` instead.
  */
 
+import { insertedTokensOf } from '../../application/credentials/inserted-values.ts';
+import { isString } from '../../application/sql/sql-tokens.ts';
 import { isMaskedInMatches } from '../../harness/secrets/credential-names.ts';
-import { insertedTokensOf } from '../../harness/secrets/inserted-values.ts';
 import { couldBeSecret, secretMask } from '../../harness/secrets/secrets.ts';
-import { isString } from '../../harness/sql/sql-tokens.ts';
 import { cachedByText } from '../../harness/support/text-cache.ts';
 
 const comparison = /\b(\w+)["`]?\s*=\s*(?:\w+\(|binary\s+)?\$(\d+)/gi;

@@ -1,4 +1,4 @@
-import type { TransactionState } from '../../harness/statements/decoded-request.ts';
+import type { TransactionState } from '../../harness/recording/decoded-request.ts';
 import { transactionStates } from './postgres.ts';
 
 const headerBytes = 5;

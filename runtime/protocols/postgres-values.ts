@@ -1,6 +1,6 @@
 /** Shows values in PostgreSQL's binary format, which drivers such as pgx and asyncpg use. */
 
-import type { ExactValue } from '../../harness/statements/decoded-request.ts';
+import type { ExactValue } from '../../harness/recording/decoded-request.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { exactValueOf, valueText } from './decoder.ts';
 

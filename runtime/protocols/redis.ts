@@ -1,8 +1,8 @@
 /** Decodes RESP2 and RESP3 (https://redis.io/docs/latest/develop/reference/protocol-spec/). */
 import { createHash } from 'node:crypto';
+import type { RedisRequest, StatementResult } from '../../harness/recording/decoded-request.ts';
 import { isCredentialName, isMaskedInMatches, type NameRule } from '../../harness/secrets/credential-names.ts';
 import { secretMask } from '../../harness/secrets/secrets.ts';
-import type { RedisRequest, StatementResult } from '../../harness/statements/decoded-request.ts';
 import { type Decoder, type Exchanges, exactValueOf, payloadText, valueText } from './decoder.ts';
 
 const depthMax = 32;

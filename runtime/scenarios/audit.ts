@@ -4,10 +4,10 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type AuditFile, type AuditRule, auditedDatabaseOf } from '../../application/sql/audit-file.ts';
 import { detailsLengthMax } from '../../harness/results/assertions.ts';
 import type { Execution, Session } from '../../harness/run/interfaces.ts';
 import { backlogLimitsOf } from '../../harness/run/recovery-phases.ts';
-import { type AuditFile, type AuditRule, auditedDatabaseOf } from '../../harness/scenarios/audit-file.ts';
 import { maskCredentials, maskSecrets } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { SpecError } from '../../harness/spec/spec.ts';

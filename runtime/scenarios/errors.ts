@@ -1,7 +1,7 @@
 /** Classifies the errors that a scenario throws. */
 
+import { isError } from '../../harness/diagnostics/any-realm.ts';
 import type { ScenarioError } from '../../harness/scenarios/scenario-result.ts';
-import { isError } from '../../harness/support/any-realm.ts';
 import { sqlErrorCauseOf } from './sql/drivers.ts';
 
 /** A wrong use of the scenario's context. It says nothing about the application. */

@@ -4,6 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { locationOf } from '../../harness/diagnostics/error-location.ts';
 import type { ScenarioCounts } from '../../harness/results/activity.ts';
 import type { Completion } from '../../harness/run/interfaces.ts';
+import type { Test } from '../../harness/run/resolved-test.ts';
 import {
   readInjected,
   type Scenario,
@@ -13,10 +14,9 @@ import {
 } from '../../harness/scenarios/scenario.ts';
 import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
 import type { FaultName } from '../../harness/spec/fault.ts';
-import type { Test } from '../../harness/spec/resolved-test.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import { observedStream, randomStream } from '../../harness/support/random.ts';
-import { recoveryMsOf } from '../../harness/systems/container-system.ts';
+import { recoveryMsOf } from '../../harness/systems/server-definition.ts';
 import { plural } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { nsPerMs } from '../../history/time-units.ts';

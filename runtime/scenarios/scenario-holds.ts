@@ -1,11 +1,11 @@
 /** A scenario's `hold`: its argument, its handle, and its effect on the scenario's outcome. */
 
+import { shownTextOf } from '../../application/statements/shown-text.ts';
+import { isRegExp } from '../../harness/diagnostics/any-realm.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { type HeldRequest, type Hold, type HoldOptions, holdTimeoutMsMax } from '../../harness/scenarios/hold.ts';
 import type { ScenarioError } from '../../harness/scenarios/scenario-result.ts';
 import { maskCredentials } from '../../harness/secrets/secrets.ts';
-import { shownTextOf } from '../../harness/statements/shown-text.ts';
-import { isRegExp } from '../../harness/support/any-realm.ts';
 import type { Holds } from '../holds/holds.ts';
 import type { RequestHold } from '../holds/request-hold.ts';
 import { TestError } from './errors.ts';

@@ -1,7 +1,7 @@
 /** Finds the credentials in the plain HTTP of a scenario's sockets, whichever client library it uses. */
 
-import { CredentialFinder } from '../../harness/secrets/credential-finder.ts';
-import { type HttpMessage, headerOf } from '../../harness/statements/http-messages.ts';
+import { CredentialFinder } from '../../application/credentials/credential-finder.ts';
+import { type HttpMessage, headerOf } from '../../application/http/http-messages.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { ChunkReader, decompress } from '../protocols/http-body.ts';
 

@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
-import type { ContainerPlan } from '../../harness/systems/container-system.ts';
+import type { ContainerPlan } from '../../harness/systems/server-definition.ts';
 import type { Credentials, TlsFiles } from '../../harness/systems/tls.ts';
 import { findProgram } from '../installed.ts';
 

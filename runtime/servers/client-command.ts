@@ -6,13 +6,13 @@
  * line that is not the outcome of a pending op ends the run.
  */
 
-import { LogTail, quoteLog } from '../../harness/diagnostics/log-tail.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
-import type { Test } from '../../harness/spec/resolved-test.ts';
+import { LogTail, quoteLog } from '../../harness/results/log-tail.ts';
+import type { Test } from '../../harness/run/resolved-test.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { parseExact } from '../../harness/support/parse-exact.ts';
-import type { ClientSetting, SystemClient } from '../../harness/systems/container-system.ts';
+import type { ClientSetting, SystemClient } from '../../harness/systems/server-definition.ts';
 import { displayMs, displayText, truncate } from '../../history/display.ts';
 import { exactInteger } from '../../history/value.ts';
 import { stringifyExact } from '../../node-contract/exact-json.ts';

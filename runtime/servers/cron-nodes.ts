@@ -3,7 +3,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import { cronNodeOf } from '../../harness/systems/background-work.ts';
-import type { ContainerPlan } from '../../harness/systems/container-system.ts';
+import type { ContainerPlan } from '../../harness/systems/server-definition.ts';
 import { truncate } from '../../history/display.ts';
 import type { CronCommands, CronRun } from '../../races/trial/setting.ts';
 import type { Sandbox } from '../pods/sandbox.ts';

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { quoteLogBriefly } from '../../harness/diagnostics/log-tail.ts';
+import { quoteLogBriefly } from '../../harness/results/log-tail.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import { displayList } from '../../history/display.ts';
 import { isSignalCode } from '../pods/sandbox.ts';

@@ -5,16 +5,16 @@
  * the run fails with an error instead of a verdict on the system.
  */
 
-import type { Test } from '../../harness/spec/resolved-test.ts';
+import type { Test } from '../../harness/run/resolved-test.ts';
+import { balancedPortsOf, haproxyId } from '../../harness/systems/haproxy.ts';
+import { clientNodesOf } from '../../harness/systems/roles.ts';
 import type {
   BalancedPort,
   BalancedPorts,
   ContainerPlan,
   ContainerSystem,
   Member,
-} from '../../harness/systems/container-system.ts';
-import { balancedPortsOf, haproxyId } from '../../harness/systems/haproxy.ts';
-import { clientNodesOf } from '../../harness/systems/roles.ts';
+} from '../../harness/systems/server-definition.ts';
 import { type TlsFiles, tlsFilesBeside } from '../../harness/systems/tls.ts';
 import { auxiliaryCallbacksOf, type ClusterCallbacks } from '../pods/node.ts';
 import type { Pod } from '../pods/pod.ts';

@@ -13,13 +13,13 @@ import { gunzip, gzip } from 'node:zlib';
 import type { Announce } from '../../harness/run/interfaces.ts';
 import { maskSecrets, registerCommand } from '../../harness/secrets/secrets.ts';
 import { cacheFolder } from '../../harness/support/cache-folder.ts';
+import type { PreparedData } from '../../harness/systems/databases.ts';
 import {
   type ContainerPlan,
   defaultDataFolder,
   type Endpoint,
   type Preparation,
-} from '../../harness/systems/container-system.ts';
-import type { PreparedData } from '../../harness/systems/databases.ts';
+} from '../../harness/systems/server-definition.ts';
 import { tlsFilesBeside } from '../../harness/systems/tls.ts';
 import { displayText } from '../../history/display.ts';
 import type { GeneratedFile } from '../../races/harvest/generated-files.ts';

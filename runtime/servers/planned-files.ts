@@ -1,5 +1,5 @@
 /** The files that a plan adds to a node's image, with their locations and when each is written. */
-import type { ContainerPlan } from '../../harness/systems/container-system.ts';
+import type { ContainerPlan } from '../../harness/systems/server-definition.ts';
 
 type Plan = Pick<ContainerPlan, 'files' | 'volumes'>;
 

@@ -1,8 +1,8 @@
 /** Describes the requests and statements that pass through a proxy, each in one line with its response. */
 import type { Socket } from 'node:net';
+import { registerCredentialsOf } from '../../application/credentials/credential-finder.ts';
+import { shownTextOf } from '../../application/statements/shown-text.ts';
 import { shortened } from '../../harness/recording/program-steps.ts';
-import { registerCredentialsOf } from '../../harness/secrets/credential-finder.ts';
-import { shownTextOf } from '../../harness/statements/shown-text.ts';
 import { plural } from '../../history/display.ts';
 import { Conversation, type OpenStep, type Side } from '../protocols/conversation.ts';
 

@@ -1,7 +1,7 @@
 /** Runs the temporary servers of a migration as processes of this machine. */
 
 import { createInterface } from 'node:readline';
-import type { ScratchServer } from '../../harness/systems/container-system.ts';
+import type { ScratchServer } from '../../harness/systems/server-definition.ts';
 
 /** A server that cannot start is not an error, because most migrations never connect to it. */
 export async function withScratchServers(

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Endpoint } from '../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../harness/systems/server-definition.ts';
 import { ServerVersion, serversOf } from './server-versions.ts';
 
 const endpoint: Endpoint = { node: 'n1', host: '127.0.0.1', ports: {}, address: '127.0.0.1:1' };

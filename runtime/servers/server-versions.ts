@@ -1,7 +1,7 @@
 /** Detects which version of a third-party system each node runs. */
 
 import type { Server } from '../../harness/run/interfaces.ts';
-import type { Endpoint, ThirdPartySystem } from '../../harness/systems/container-system.ts';
+import type { Endpoint, ThirdPartySystem } from '../../harness/systems/server-definition.ts';
 import { withTimeout } from '../with-timeout.ts';
 
 const answerTimeoutMs = 5000;

@@ -5,7 +5,7 @@
  */
 
 import type { DamagedFile, FileDamage } from '../../harness/spec/fault.ts';
-import type { ContainerPlan } from '../../harness/systems/container-system.ts';
+import type { ContainerPlan } from '../../harness/systems/server-definition.ts';
 import type { Attached } from '../os/shell.ts';
 import { expectState, killedCode, type Processes, type Sandbox, type SandboxState } from '../pods/sandbox.ts';
 import { filesOutsideVolumes } from './planned-files.ts';

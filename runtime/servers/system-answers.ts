@@ -6,10 +6,10 @@
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { isRecord } from '../../harness/diagnostics/definition-checks.ts';
 import { RuntimeFailed, SetUpFailed } from '../../harness/diagnostics/failures.ts';
-import { isInformative } from '../../harness/diagnostics/log-tail.ts';
-import type { Test } from '../../harness/spec/resolved-test.ts';
+import { isInformative } from '../../harness/results/log-tail.ts';
+import type { Test } from '../../harness/run/resolved-test.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
-import type { Endpoint, ThirdPartySystem } from '../../harness/systems/container-system.ts';
+import type { Endpoint, ThirdPartySystem } from '../../harness/systems/server-definition.ts';
 import type { KnownServiceName, Outcome, Service, ServiceName, ServiceOp } from '../../node-contract/service.ts';
 import { isWatchResult } from '../../node-contract/services/watch.ts';
 import { describeError, withTimeout } from '../with-timeout.ts';

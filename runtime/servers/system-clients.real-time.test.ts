@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
-import type { ClientSetting, SystemClient } from '../../harness/systems/container-system.ts';
 import { NoAnswer } from '../../harness/systems/http-client.ts';
+import type { ClientSetting, SystemClient } from '../../harness/systems/server-definition.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
 import type { Outcome, ServiceName } from '../../node-contract/service.ts';

@@ -6,8 +6,8 @@
 import type { Completion, Invocation } from '../../harness/run/interfaces.ts';
 import { maskSecrets, withSecretsMasked } from '../../harness/secrets/secrets.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
-import type { ClientSetting, Endpoint, SystemClient } from '../../harness/systems/container-system.ts';
 import { NoAnswer } from '../../harness/systems/http-client.ts';
+import type { ClientSetting, Endpoint, SystemClient } from '../../harness/systems/server-definition.ts';
 import type { Value } from '../../history/value.ts';
 import type { Outcome, ServiceName } from '../../node-contract/service.ts';
 import { describeError } from '../with-timeout.ts';

@@ -14,7 +14,7 @@ import { sequence } from '../../harness/generators/combinators.ts';
 import type { Runtime } from '../../harness/run/interfaces.ts';
 import type { Fault } from '../../harness/spec/fault.ts';
 import type { Nemesis } from '../../harness/spec/test-parts.ts';
-import type { ContainerSystem, Endpoint } from '../../harness/systems/container-system.ts';
+import type { ContainerSystem, Endpoint } from '../../harness/systems/server-definition.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';
 import type { Op } from '../../history/op.ts';
 import { inject } from '../../nemesis/fault-times.ts';

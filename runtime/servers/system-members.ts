@@ -3,7 +3,7 @@
  * retried until it succeeds, so a change that a fault blocks completes later.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ContainerSystem, Endpoint } from '../../harness/systems/container-system.ts';
+import type { ContainerSystem, Endpoint } from '../../harness/systems/server-definition.ts';
 import type { MembershipFault } from '../operator.ts';
 import { describeError, withTimeout } from '../with-timeout.ts';
 import type { SystemNode } from './system-node.ts';

@@ -1,20 +1,20 @@
 /** A node of a third-party system, which ftest observes only through the target's callbacks. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { registerTable } from '../../application/credentials/inserted-values.ts';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { Announce, TermPoll } from '../../harness/run/interfaces.ts';
-import { registerTable } from '../../harness/secrets/inserted-values.ts';
 import { registerCommand } from '../../harness/secrets/secrets.ts';
 import type { CallFault, CallHit } from '../../harness/spec/fault.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import type { CallKind } from '../../harness/spec/system-calls.ts';
+import type { PreparedData } from '../../harness/systems/databases.ts';
 import {
   type ContainerPlan,
   type ContainerSystem,
   type Endpoint,
   mainPortOf,
-} from '../../harness/systems/container-system.ts';
-import type { PreparedData } from '../../harness/systems/databases.ts';
+} from '../../harness/systems/server-definition.ts';
 import type { StandInState } from '../../harness/systems/stand-ins.ts';
 import { machineNs } from '../cluster/observer.ts';
 import type { DiskFault } from '../disk/faulty-disk.ts';

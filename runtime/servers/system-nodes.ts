@@ -6,14 +6,20 @@ import { requestLog } from '../../harness/recording/program-steps.ts';
 import { assertionsToStderr } from '../../harness/results/assertions.ts';
 import { dependenciesOf } from '../../harness/results/node-exits.ts';
 import type { Completion, Execution, NodeExit, Server } from '../../harness/run/interfaces.ts';
+import type { Test } from '../../harness/run/resolved-test.ts';
 import { isClusterMember } from '../../harness/run/start-up.ts';
 import { commandWorkload, type Scenario } from '../../harness/scenarios/scenario.ts';
 import { registerCommand, registerEnvironment, withSecretsMasked } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { type Fault, isClockFault } from '../../harness/spec/fault.ts';
-import type { Test } from '../../harness/spec/resolved-test.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import { withNamedImage, withUnpackedImage } from '../../harness/systems/container-settings.ts';
+import { databaseOf, superuserUrlOf, urlOf, urlsOf } from '../../harness/systems/databases.ts';
+import { haproxyId } from '../../harness/systems/haproxy.ts';
+import { sharesLocalhost } from '../../harness/systems/localhost.ts';
+import { absoluteProgramDirOf, withProgramDir } from '../../harness/systems/program-dir.ts';
+import { type Reach, reachAmong } from '../../harness/systems/reach.ts';
+import { roleOf } from '../../harness/systems/roles.ts';
 import {
   type ContainerPlan,
   type ContainerSystem,
@@ -26,13 +32,7 @@ import {
   type Placement,
   type PlanInput,
   recoveryMsOf,
-} from '../../harness/systems/container-system.ts';
-import { databaseOf, superuserUrlOf, urlOf, urlsOf } from '../../harness/systems/databases.ts';
-import { haproxyId } from '../../harness/systems/haproxy.ts';
-import { sharesLocalhost } from '../../harness/systems/localhost.ts';
-import { absoluteProgramDirOf, withProgramDir } from '../../harness/systems/program-dir.ts';
-import { type Reach, reachAmong } from '../../harness/systems/reach.ts';
-import { roleOf } from '../../harness/systems/roles.ts';
+} from '../../harness/systems/server-definition.ts';
 import { hasTriggerOn } from '../../harness/systems/server-triggers.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
 import { hostOfNode } from '../../harness/systems/stand-ins.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { faultsHappened } from '../../checkers/properties/faults.ts';
 import { errorWith } from '../../dev/testing/error-with.ts';
 import { createRegistry } from '../../engine/registry.ts';
-import { resolveTest } from '../../harness/spec/resolved-test.ts';
+import { resolveTest } from '../../harness/run/resolved-test.ts';
 import { defaultSpec } from '../../harness/spec/spec.ts';
 import { History } from '../../history/history.ts';
 import { SystemOperations } from './system-operations.ts';

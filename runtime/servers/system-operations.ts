@@ -4,8 +4,8 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OperateFault, OperationCalls } from '../../harness/spec/fault.ts';
-import type { Endpoint, SystemOperation } from '../../harness/systems/container-system.ts';
 import { IntegrityViolation } from '../../harness/systems/integrity-violation.ts';
+import type { Endpoint, SystemOperation } from '../../harness/systems/server-definition.ts';
 import { unlessAborted } from '../interruption.ts';
 import { describeError, withTimeout } from '../with-timeout.ts';
 import type { SystemNode } from './system-node.ts';

@@ -8,8 +8,8 @@ import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
-import type { ContainerPlan } from '../../harness/systems/container-system.ts';
 import { outsidePathsOf } from '../../harness/systems/plan-text.ts';
+import type { ContainerPlan } from '../../harness/systems/server-definition.ts';
 import { StoreEntries } from '../disk/store-entries.ts';
 
 /** A larger entry of the working folder, such as a compiler's output, is linked instead of copied. */

@@ -1,7 +1,7 @@
 /** Collects a simulated run's role changes, broken invariants, and messages, and reports them to the journal. */
 import { allClients, MessageLog } from '../../harness/recording/message-log.ts';
 import type { BrokenInvariant, NodeChange, Session } from '../../harness/run/interfaces.ts';
-import { nodeSystemOf } from '../../harness/spec/resolved-test.ts';
+import { nodeSystemOf } from '../../harness/run/resolved-test.ts';
 
 type Role = Pick<NodeChange, 'role' | 'term' | 'primary'>;
 

@@ -1,7 +1,7 @@
 /** The harness's side of a node that runs as a process on pipes, across all its incarnations. */
 
-import { LogTail } from '../../harness/diagnostics/log-tail.ts';
 import { isAssertionLine } from '../../harness/results/assertions.ts';
+import { LogTail } from '../../harness/results/log-tail.ts';
 import type { DamagedFile, FileDamage } from '../../harness/spec/fault.ts';
 import { type Body, errorCodes, isClientId, type Message } from '../../node-contract/message.ts';
 import { errorCode } from '../../node-contract/services/errors.ts';

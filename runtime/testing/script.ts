@@ -2,8 +2,8 @@
 
 import type { ClusterView } from '../../harness/generators/generator.ts';
 import type { Completion, Decider, Decision, Execution, Runtime } from '../../harness/run/interfaces.ts';
+import type { Test } from '../../harness/run/resolved-test.ts';
 import { type Fault, type FaultName, inverses } from '../../harness/spec/fault.ts';
-import type { Test } from '../../harness/spec/resolved-test.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';
 import type { Op, Process } from '../../history/op.ts';
 import { nsPerMs } from '../../history/time-units.ts';

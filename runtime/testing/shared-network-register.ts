@@ -2,7 +2,7 @@
  * A register system whose nodes listen on the ports that their plan assigns. The first node stores the data, and the
  * others forward requests to it.
  */
-import type { ContainerPlan, ContainerSystem, Endpoint } from '../../harness/systems/container-system.ts';
+import type { ContainerPlan, ContainerSystem, Endpoint } from '../../harness/systems/server-definition.ts';
 import { completeTarget } from '../../harness/systems/validate-target.ts';
 
 const [clientPort, peerPort] = [80, 81];

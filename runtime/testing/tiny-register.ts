@@ -1,5 +1,10 @@
 /** A tiny register system for containers. The first node stores the data, and the others forward requests to it. */
-import type { ContainerPlan, ContainerSystem, Endpoint, SystemClient } from '../../harness/systems/container-system.ts';
+import type {
+  ContainerPlan,
+  ContainerSystem,
+  Endpoint,
+  SystemClient,
+} from '../../harness/systems/server-definition.ts';
 
 const [clientPort, peerPort] = [8080, 8081];
 

@@ -3,15 +3,15 @@
 import { type IncomingMessage, request as startRequest } from 'node:http';
 import { finished } from 'node:stream/promises';
 import zlib from 'node:zlib';
-import type { CredentialFinder } from '../../harness/secrets/credential-finder.ts';
+import type { CredentialFinder } from '../../application/credentials/credential-finder.ts';
 import {
   type HttpMessage,
   type HttpRequest,
   type HttpResponse,
   headerOf,
-} from '../../harness/statements/http-messages.ts';
+} from '../../application/http/http-messages.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
-import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
 import type { Reply } from '../../races/serial/outcome.ts';
 import { type NamedNode, nodesNamed } from '../cluster/addresses.ts';
 import { replyOf } from './replies.ts';

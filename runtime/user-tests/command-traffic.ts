@@ -1,9 +1,9 @@
 /** Collects the facts about a test command's traffic that decide whether its failure counts. */
 
 import type { Duplex } from 'node:stream';
+import { type HttpMessage, headerOf } from '../../application/http/http-messages.ts';
 import { attemptHeader, type FailedRequest, type ScenarioError } from '../../harness/scenarios/scenario-result.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
-import { type HttpMessage, headerOf } from '../../harness/statements/http-messages.ts';
 import type { CommandPhases } from './command-phases.ts';
 
 /** Reports how a request ended: with nothing if it was served, and otherwise with a phrase such as `503`. */

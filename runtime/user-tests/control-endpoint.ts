@@ -1,10 +1,10 @@
 /** The HTTP endpoint that gives a test command the functions of a scenario. docs/reference/test-command.md describes it. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { type HttpMessage, textOf } from '../../application/http/http-messages.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import type { Hold } from '../../harness/scenarios/hold.ts';
 import type { ScenarioContext } from '../../harness/scenarios/scenario.ts';
-import { type HttpMessage, textOf } from '../../harness/statements/http-messages.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { truncate } from '../../history/display.ts';
 import { isNetworkError, StillFailing, TestError } from '../scenarios/errors.ts';

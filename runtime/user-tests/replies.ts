@@ -1,8 +1,8 @@
 /** Extracts the parts of a response that `races` compares. */
 
-import { graphqlOperationOf, graphqlReplyKindOf } from '../../harness/statements/graphql.ts';
-import { type HttpRequest, type HttpResponse, jsonOf, textOf } from '../../harness/statements/http-messages.ts';
-import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import { graphqlOperationOf, graphqlReplyKindOf } from '../../application/http/graphql.ts';
+import { type HttpRequest, type HttpResponse, jsonOf, textOf } from '../../application/http/http-messages.ts';
+import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
 import type { Json, Reply, ReplyKind } from '../../races/serial/outcome.ts';
 
 /** With real processes, the port differs between runs. */

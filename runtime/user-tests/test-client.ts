@@ -1,7 +1,7 @@
 /** The test's end of one request. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { type HttpResponse, headerOf } from '../../harness/statements/http-messages.ts';
+import { type HttpResponse, headerOf } from '../../application/http/http-messages.ts';
 
 /** A response that is still incomplete after this time is passed on as it arrives. */
 const bufferingMs = { ofStreams: 50, ofOthers: 1000 };

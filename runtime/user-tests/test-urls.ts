@@ -1,10 +1,10 @@
 /** The addresses at which a user's test reaches the application and its databases. */
 
+import type { Test } from '../../harness/run/resolved-test.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
-import type { Test } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import type { ContainerSystem } from '../../harness/systems/container-system.ts';
 import { allDescriptors, descriptorOf, protocolOfUrl } from '../../harness/systems/databases.ts';
+import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
 import { defaultRole, type NamedNode } from '../cluster/addresses.ts';
 import type { TestProxy } from './test-proxy.ts';
 

@@ -21,7 +21,7 @@ export async function withQueuedTests<Result>(
   { emit }: Session,
   work: (runner: TestRunner) => Promise<Result>,
 ): Promise<Result> {
-  const { startQueuePool } = await import('../../engine/fleet/queue-pool.ts');
+  const { startQueuePool } = await import('../../engine/queue/queue-pool.ts');
   const onWarning = (message: string): void => void emit({ type: 'warning', message });
   const pool = await startQueuePool({ url, task: 'tests', perBlock: runsPerBlock, onWarning });
   return work({

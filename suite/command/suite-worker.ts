@@ -1,6 +1,6 @@
 /** The worker thread that simulates a project's own tests. */
 
-import { serveJobs } from '../../harness/support/worker-pool.ts';
+import { serveJobs } from '../../harness/run/worker-pool.ts';
 import type { TestProgram, TestRun } from '../model/test-run.ts';
 import { runTest } from '../run/run-test.ts';
 

@@ -1,7 +1,7 @@
 /** The connection handling that the clients of several servers share. */
 
 import { SpecError } from '../../harness/spec/spec.ts';
-import type { ClientSetting, Endpoint, SystemClient } from '../../harness/systems/container-system.ts';
+import type { ClientSetting, Endpoint, SystemClient } from '../../harness/systems/server-definition.ts';
 import type { Outcome, ServiceOp } from '../../node-contract/service.ts';
 
 interface Connector<Connection> {

@@ -1,5 +1,5 @@
 import { type Defined, targetWithBothNames, withBothNames } from '../../harness/spec/former-names.ts';
-import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
 import type { ServiceName } from '../../node-contract/service.ts';
 
 type Definition = Omit<ContainerSystem, 'services' | 'bugs' | 'invariants' | 'promises' | 'guarantees'> &

@@ -1,5 +1,5 @@
-import type { Endpoint } from '../../harness/systems/container-system.ts';
 import { HttpClient } from '../../harness/systems/http-client.ts';
+import type { Endpoint } from '../../harness/systems/server-definition.ts';
 
 /** The client of each series of polls. All polls of a series go to the same port of the same node. */
 const pollers = new WeakMap<AbortSignal, HttpClient>();

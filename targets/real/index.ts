@@ -1,5 +1,5 @@
 /** The third-party systems that ftest can run, by name. */
-import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
 import { antietcd } from './antietcd/system.ts';
 import { cassandra } from './cassandra/system.ts';
 import { cockroachdb } from './cockroachdb/system.ts';

@@ -1,8 +1,8 @@
 /** Runs workloads on Raft in the simulator, to test that they pass on a correct system and detect bugs. */
 
 import type { Journal } from '../../harness/run/interfaces.ts';
+import { type Registry, resolveTest } from '../../harness/run/resolved-test.ts';
 import { type RunOutcome, runTest } from '../../harness/run/run.ts';
-import { type Registry, resolveTest } from '../../harness/spec/resolved-test.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec/spec.ts';
 import { indexTargets } from '../../harness/systems/target-kind.ts';
 import { nemeses } from '../../nemesis/index.ts';

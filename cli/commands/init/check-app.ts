@@ -1,11 +1,11 @@
 /** `ftest init --check`: starts the applications of the config file, and prints each obstacle with its edit. */
 import { findConfig } from '../../../engine/config/config.ts';
-import { type Obstacle, TrialStart } from '../../../engine/runs/trial-start.ts';
+import { type Obstacle, TrialStart } from '../../../engine/runs/start-check.ts';
 import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
-import { isInformative } from '../../../harness/diagnostics/log-tail.ts';
+import { isInformative } from '../../../harness/results/log-tail.ts';
 import { maskSecrets } from '../../../harness/secrets/secrets.ts';
-import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
+import type { ContainerSystem } from '../../../harness/systems/server-definition.ts';
 import { displayText, plural } from '../../../history/display.ts';
 import { type ExitCode, exitCodes } from '../../exit.ts';
 import { withoutWorkflowCommands } from '../../terminal/annotations.ts';

@@ -8,7 +8,7 @@ import { parse } from 'yaml';
 import { mentioning } from '../../../dev/testing/error-with.ts';
 import { markUneditedTemplates } from '../../../engine/config/unedited-templates.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import { templateWarnings } from '../../../harness/spec/template-warnings.ts';
+import { templateWarnings } from '../../../harness/run/template-warnings.ts';
 import { withEnoughTime } from '../../testing/enough-time.ts';
 import { temporaryFolder } from '../../testing/ftest.ts';
 import { ftestHere, rejection } from '../../testing/here.ts';

@@ -1,6 +1,6 @@
 /** Chooses the edits for an obstacle of a trial start. Each needs evidence in the error or in the log. */
 
-import type { Obstacle } from '../../../engine/runs/trial-start.ts';
+import type { Obstacle } from '../../../engine/runs/start-check.ts';
 import { allDescriptors } from '../../../harness/systems/databases.ts';
 import { displayList } from '../../../history/display.ts';
 import { environmentOf } from './app-environment.ts';

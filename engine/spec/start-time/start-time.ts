@@ -2,7 +2,7 @@
 
 import { withOptions } from '../../../harness/options/spec-options.ts';
 import { formatInstant, isSupportedInstant } from '../../../harness/options/value-types.ts';
-import type { Test } from '../../../harness/spec/resolved-test.ts';
+import type { Test } from '../../../harness/run/resolved-test.ts';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
 import { startMsOf } from '../../../harness/spec/start-time.ts';
 import { displayText } from '../../../history/display.ts';

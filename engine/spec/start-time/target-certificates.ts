@@ -3,8 +3,8 @@
 import { relative, resolve } from 'node:path';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
 import { simulatedImageOf } from '../../../harness/systems/container-settings.ts';
-import type { ContainerPlan, ContainerSystem } from '../../../harness/systems/container-system.ts';
 import { databaseOfNode } from '../../../harness/systems/databases.ts';
+import type { ContainerPlan, ContainerSystem } from '../../../harness/systems/server-definition.ts';
 import type { UnpackedImage } from '../../../harness/systems/unpacked-image.ts';
 import { plansOf } from '../../../harness/systems/validate-target.ts';
 import type { StackSystem } from '../../../runtime/compose/stack.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { createRegistry } from '../../../engine/registry.ts';
+import { resolveTest } from '../../../harness/run/resolved-test.ts';
 import { episodeFaultsOf, episodesOf } from '../../../harness/schedule/episodes/episode-syntax.ts';
 import { beginsFault, inverseOf } from '../../../harness/spec/fault.ts';
-import { resolveTest } from '../../../harness/spec/resolved-test.ts';
 import { defaultSpec } from '../../../harness/spec/spec.ts';
 import { spaceOf } from '../../space/settings.ts';
 import { complete, contextOf } from '../testing/context.ts';

@@ -11,8 +11,8 @@ import { beforeEach, type RunnerTask, type RunnerTestCase, type TestContext, vi 
 import { isThorough } from '../../../dev/testing/cases.ts';
 import { currentSample } from '../../../dev/testing/samples.js';
 import type { Results } from '../../../harness/results/results.ts';
+import { replyFor, startLocalPool, unpackError, type WorkerReply } from '../../../harness/run/worker-pool.ts';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
-import { replyFor, startLocalPool, unpackError, type WorkerReply } from '../../../harness/support/worker-pool.ts';
 import { canSimulate } from '../../../targets/real/databases/testing/target.ts';
 import type { PreparedRaces } from '../raced-tests.ts';
 import { SearchPool } from '../search-pool.ts';

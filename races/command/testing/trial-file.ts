@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
 import { specOptions, withOptions } from '../../../harness/options/spec-options.ts';
 import type { Results } from '../../../harness/results/results.ts';
+import type { WorkerReply } from '../../../harness/run/worker-pool.ts';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
-import type { WorkerReply } from '../../../harness/support/worker-pool.ts';
 
 /** The outcome of each trial, by its `keyOf`. */
 export type RecordedTrials = Record<string, WorkerReply<Results>>;

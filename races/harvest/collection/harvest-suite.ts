@@ -3,8 +3,8 @@
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
+import { loadSqlParser } from '../../../application/sql/sql-parser.ts';
 import { maskCredentials } from '../../../harness/secrets/secrets.ts';
-import { loadSqlParser } from '../../../harness/sql/sql-parser.ts';
 import { displayList, displayText } from '../../../history/display.ts';
 import { Reaper } from '../../../runtime/os/reaper.ts';
 import { type EndedSuite, withIsolation } from '../../../runtime/real/isolation/isolation.ts';

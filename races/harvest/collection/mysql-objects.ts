@@ -1,7 +1,7 @@
 /** Lists the tables, routines, views, and triggers of a database of MySQL. */
 
-import type { MysqlClient } from '../../../harness/sql/mysql-client.ts';
-import { quotedName } from '../../../harness/sql/mysql-syntax.ts';
+import type { MysqlClient } from '../../../application/sql/mysql-client.ts';
+import { quotedName } from '../../../application/sql/mysql-syntax.ts';
 
 export interface MysqlObject {
   readonly kind: 'Table' | 'Function' | 'Procedure' | 'View' | 'Trigger';

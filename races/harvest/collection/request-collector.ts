@@ -3,9 +3,9 @@
  * the request, so a request that only reads costs nothing.
  */
 
+import type { HttpRequest } from '../../../application/http/http-messages.ts';
+import { AccessReader, resourcesOf } from '../../../application/statements/access.ts';
 import { getOrInsert } from '../../../checkers/group-by.ts';
-import { AccessReader, resourcesOf } from '../../../harness/statements/access.ts';
-import type { HttpRequest } from '../../../harness/statements/http-messages.ts';
 import { isSqlProtocol } from '../../../harness/systems/databases.ts';
 import type { GatedRequest } from '../../../runtime/holds/gates.ts';
 import { copiers } from '../../harvest/copies/copiers.ts';

@@ -1,7 +1,7 @@
 /** Treats a suite's SQLite database as the target's SQL database. SQLite has no connection to relay, so the adapters report its use. */
 
-import type { Footprint } from '../../../harness/statements/footprint.ts';
-import { SqlFootprints } from '../../../harness/statements/sql-footprint.ts';
+import type { Footprint } from '../../../application/statements/footprint.ts';
+import { SqlFootprints } from '../../../application/statements/sql-footprint.ts';
 import type { SqlProtocol } from '../../../harness/systems/database-protocol.ts';
 import { isSqlProtocol } from '../../../harness/systems/databases.ts';
 import { copiers } from '../../harvest/copies/copiers.ts';

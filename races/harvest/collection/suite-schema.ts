@@ -3,8 +3,8 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { usingMysql } from '../../../harness/sql/mysql-client.ts';
-import { usingPostgres } from '../../../harness/sql/postgres-client.ts';
+import { usingMysql } from '../../../application/sql/mysql-client.ts';
+import { usingPostgres } from '../../../application/sql/postgres-client.ts';
 import type { SqlProtocol } from '../../../harness/systems/database-protocol.ts';
 import { inDatabase } from '../logins/login.ts';
 import { definitionsIn } from './mysql-objects.ts';

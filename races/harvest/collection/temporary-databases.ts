@@ -3,10 +3,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import type { Test } from '../../../harness/spec/resolved-test.ts';
-import { type ContainerSystem, type Endpoint, identityPorts } from '../../../harness/systems/container-system.ts';
+import type { Test } from '../../../harness/run/resolved-test.ts';
 import type { DatabaseProtocol } from '../../../harness/systems/database-protocol.ts';
 import { type Database, databasePorts, protocolOfUrl, superuserUrlOf } from '../../../harness/systems/databases.ts';
+import { type ContainerSystem, type Endpoint, identityPorts } from '../../../harness/systems/server-definition.ts';
 import { readTree } from '../../../runtime/disk/file-tree.ts';
 import { fingerprintOf } from '../../../runtime/installed.ts';
 import type { Reaper } from '../../../runtime/os/reaper.ts';

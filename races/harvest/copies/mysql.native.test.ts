@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { usingMysql } from '../../../harness/sql/mysql-client.ts';
+import { usingMysql } from '../../../application/sql/mysql-client.ts';
 import { hasServer, installedMysql } from '../../../targets/real/databases/mysql/testing/target.ts';
 import { useDatabase } from '../../trial/data/testing/open-store.ts';
 import { mysqlCopier } from './mysql.ts';

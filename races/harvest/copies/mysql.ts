@@ -1,9 +1,9 @@
 /** Copies the rows of MySQL's current database. Values travel in hexadecimal, which no character set of a connection can change. */
 
 import { isUtf8 } from 'node:buffer';
+import { type MysqlClient, usingMysql } from '../../../application/sql/mysql-client.ts';
+import { quotedName } from '../../../application/sql/mysql-syntax.ts';
 import { groupBy } from '../../../checkers/group-by.ts';
-import { type MysqlClient, usingMysql } from '../../../harness/sql/mysql-client.ts';
-import { quotedName } from '../../../harness/sql/mysql-syntax.ts';
 import type { DatabaseCopy, TableCopy } from '../../model/harvest/harvest.ts';
 import { keyLogPrefix, ownStatementTag } from '../../model/own-statements.ts';
 import { type Copier, isKeptByServer, rowsReadMax, type TextQuery } from './copier.ts';

@@ -1,6 +1,6 @@
 /** Copies PostgreSQL's rows in their text form, which is exact for every type. */
 
-import { type PostgresClient, usingPostgres } from '../../../harness/sql/postgres-client.ts';
+import { type PostgresClient, usingPostgres } from '../../../application/sql/postgres-client.ts';
 import type { DatabaseCopy, TableCopy } from '../../model/harvest/harvest.ts';
 import { ownStatementTag } from '../../model/own-statements.ts';
 import { type Copier, isKeptByServer, rowsReadMax, type TextQuery } from './copier.ts';

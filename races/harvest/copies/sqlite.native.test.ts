@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { usingMysql } from '../../../harness/sql/mysql-client.ts';
-import { usingPostgres } from '../../../harness/sql/postgres-client.ts';
+import { usingMysql } from '../../../application/sql/mysql-client.ts';
+import { usingPostgres } from '../../../application/sql/postgres-client.ts';
 import { hasServer, installedMysql } from '../../../targets/real/databases/mysql/testing/target.ts';
 import { hasServers } from '../../../targets/real/databases/testing/target.ts';
 import { useDatabase } from '../../trial/data/testing/open-store.ts';

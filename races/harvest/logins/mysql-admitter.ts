@@ -1,8 +1,8 @@
 /** Creates the databases that a suite names in MySQL, which has no templates, by copying each object of the migrated one. */
 
+import { isAccepted, type MysqlClient, usingMysql } from '../../../application/sql/mysql-client.ts';
+import { quotedName } from '../../../application/sql/mysql-syntax.ts';
 import { getOrInsert } from '../../../checkers/group-by.ts';
-import { isAccepted, type MysqlClient, usingMysql } from '../../../harness/sql/mysql-client.ts';
-import { quotedName } from '../../../harness/sql/mysql-syntax.ts';
 import { displayList, displayText } from '../../../history/display.ts';
 import { definitionsIn } from '../collection/mysql-objects.ts';
 import type { Admit } from './login.ts';

@@ -1,7 +1,7 @@
 /** Logs any client in to MySQL as the superuser. ftest answers the server's challenges itself, and passes on only the result. */
 
 import type { Socket } from 'node:net';
-import { usingMysql } from '../../../harness/sql/mysql-client.ts';
+import { usingMysql } from '../../../application/sql/mysql-client.ts';
 import type { Accounts } from '../../model/harvest/suite-server.ts';
 import { type LogIn, take } from './login.ts';
 import {

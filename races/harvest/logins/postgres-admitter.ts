@@ -1,8 +1,8 @@
 /** Creates the users and the databases that a suite names in PostgreSQL. */
 
+import { usingPostgres } from '../../../application/sql/postgres-client.ts';
 import { getOrInsert } from '../../../checkers/group-by.ts';
-import { usingPostgres } from '../../../harness/sql/postgres-client.ts';
-import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
+import type { ContainerSystem } from '../../../harness/systems/server-definition.ts';
 import { type Admit, inDatabase } from './login.ts';
 
 const migratedTemplate = 'ftest_migrated';

@@ -1,6 +1,6 @@
 /** Reads the start of a connection to PostgreSQL, which itself checks no password. */
 
-import { usingPostgres } from '../../../harness/sql/postgres-client.ts';
+import { usingPostgres } from '../../../application/sql/postgres-client.ts';
 import { isSslRequest } from '../../../runtime/protocols/postgres.ts';
 import type { Accounts } from '../../model/harvest/suite-server.ts';
 import { type LogIn, peek, take } from './login.ts';

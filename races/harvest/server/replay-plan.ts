@@ -3,9 +3,9 @@
 import { join } from 'node:path';
 import { getOrInsert } from '../../../checkers/group-by.ts';
 import { registerEnvironment, registerSecret } from '../../../harness/secrets/secrets.ts';
-import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
 import { isSqlProtocol, protocolOfUrl } from '../../../harness/systems/databases.ts';
 import { idlePlan } from '../../../harness/systems/idle-plan.ts';
+import type { ContainerPlan } from '../../../harness/systems/server-definition.ts';
 import type { SuiteVariables } from '../../model/harvest/harvest.ts';
 import type { ServerAdjustments } from '../../model/harvest/suite-server.ts';
 import type { HarvestSource } from '../../model/request-source.ts';

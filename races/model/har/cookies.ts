@@ -3,7 +3,7 @@
  * users. Each request therefore gets the counterparts of the cookies that it had.
  */
 
-import type { HttpMessage } from '../../../harness/statements/http-messages.ts';
+import type { HttpMessage } from '../../../application/http/http-messages.ts';
 
 type Cookies = ReadonlyMap<string, string>;
 

@@ -3,8 +3,8 @@
  * Two values are counterparts if they first appear at the same place.
  */
 
+import type { HttpMessage, HttpRequest } from '../../../application/http/http-messages.ts';
 import { groupBy } from '../../../checkers/group-by.ts';
-import type { HttpMessage, HttpRequest } from '../../../harness/statements/http-messages.ts';
 import { isWords } from '../../serial/generated-values.ts';
 import { decoded, type Field, withFields } from '../fields.ts';
 import { allValuesOf, type FoundValue, ValueIndex, withValues } from '../values.ts';

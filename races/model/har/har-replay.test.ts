@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { headerOf } from '../../../harness/statements/http-messages.ts';
+import { headerOf } from '../../../application/http/http-messages.ts';
 import { Gaps } from '../gaps.ts';
 import { HarReplay } from './har-replay.ts';
 import { readHar } from './read-har.ts';

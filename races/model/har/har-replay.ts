@@ -1,6 +1,6 @@
 /** Sends the requests of a recording again, with the cookies, tokens, and ids that the application issues this time. */
 
-import type { HttpRequest, HttpResponse } from '../../../harness/statements/http-messages.ts';
+import type { HttpRequest, HttpResponse } from '../../../application/http/http-messages.ts';
 import { plural } from '../../../history/display.ts';
 import type { Gaps } from '../gaps.ts';
 import { requestNameOf } from '../names.ts';

@@ -1,7 +1,7 @@
 /** Decides whether a replayed request has behaved as recorded, and says what the file lacks if it has not. */
 
+import { type HttpRequest, type HttpResponse, headerOf } from '../../../application/http/http-messages.ts';
 import { isCredentialName, secrecyOf } from '../../../harness/secrets/credential-names.ts';
-import { type HttpRequest, type HttpResponse, headerOf } from '../../../harness/statements/http-messages.ts';
 import { fieldsOf } from '../fields.ts';
 import { keyPatternOf, requestNameOf } from '../names.ts';
 import { sentCookiesOf, setCookiesOf } from './cookies.ts';

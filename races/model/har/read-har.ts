@@ -1,7 +1,7 @@
 /** Reads HAR 1.2 (http://www.softwareishard.com/blog/har-12-spec/), as Chrome, Firefox, Safari, and Playwright write it. */
 
+import { type HttpMessage, type HttpResponse, headerOf } from '../../../application/http/http-messages.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
-import { type HttpMessage, type HttpResponse, headerOf } from '../../../harness/statements/http-messages.ts';
 import { bytesOf, type ReadAttachment, requestBodyOf, storedBodyOf } from './bodies.ts';
 import { setCookiesOf } from './cookies.ts';
 import { HarValue } from './har-value.ts';

@@ -1,7 +1,7 @@
 /** Undoes the ways in which the entries of an exported file differ from the requests that the server got. */
 
+import { headerOf } from '../../../application/http/http-messages.ts';
 import { groupBy } from '../../../checkers/group-by.ts';
-import { headerOf } from '../../../harness/statements/http-messages.ts';
 import type { HarEntry } from './read-har.ts';
 import { mayWrite } from './selection.ts';
 

@@ -1,8 +1,8 @@
 /** Chooses the requests of a recording that are sent to the application. */
 
+import { headerOf } from '../../../application/http/http-messages.ts';
 import { groupBy } from '../../../checkers/group-by.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
-import { headerOf } from '../../../harness/statements/http-messages.ts';
 import { abridged } from '../gaps.ts';
 import type { HarSource } from '../request-source.ts';
 import type { HarEntry } from './read-har.ts';

@@ -7,7 +7,7 @@ import {
   type HttpResponse,
   headerOf,
   textOf,
-} from '../../../harness/statements/http-messages.ts';
+} from '../../../application/http/http-messages.ts';
 
 export interface Exchange {
   readonly url: URL;

@@ -1,6 +1,6 @@
 /** Derives from a request's statements how it uses its data. These facts only choose cases. */
 
-import { type Footprint, resourcesOf, type Verb } from '../../../harness/statements/footprint.ts';
+import { type Footprint, resourcesOf, type Verb } from '../../../application/statements/footprint.ts';
 import { conditionsIn, type Lookup, lookupsOf, type SentStatement } from '../lookups.ts';
 import { isOfSessions } from './deviation.ts';
 import type { DataCopy, HarvestedRequest } from './harvest.ts';

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { loadSqlParser } from '../../../harness/sql/sql-parser.ts';
-import { AccessReader } from '../../../harness/statements/access.ts';
+import { loadSqlParser } from '../../../application/sql/sql-parser.ts';
+import { AccessReader } from '../../../application/statements/access.ts';
 import { candidateOf, tablesWritten } from './candidate.ts';
 import { CaseChooser } from './case-chooser.ts';
 import { harvestLimits } from './harvest.ts';

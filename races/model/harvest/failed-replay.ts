@@ -1,7 +1,7 @@
 /** The evidence about a harvested request that does not behave as in its test. */
 
+import { type HttpResponse, headerOf, textOf } from '../../../application/http/http-messages.ts';
 import type { Mask } from '../../../harness/secrets/encoded-values.ts';
-import { type HttpResponse, headerOf, textOf } from '../../../harness/statements/http-messages.ts';
 import { truncate } from '../../../history/display.ts';
 
 /** A harvested request that behaved differently in the simulator than in its test. */

@@ -1,6 +1,6 @@
 /** Pairs the requests of different tests. One is moved to the data of the other, whose set-up has similar rows with other ids. */
 
-import { overlaps } from '../../../harness/statements/access.ts';
+import { overlaps } from '../../../application/statements/access.ts';
 import type { Lookup } from '../lookups.ts';
 import type { Candidate } from './candidate.ts';
 import { counterpartOf, findsRow, isSamePlace, isSameValue, rowCountOf } from './copied-rows.ts';

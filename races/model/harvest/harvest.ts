@@ -3,7 +3,7 @@
  * that data unmasked, so it is never shown.
  */
 
-import type { HttpRequest } from '../../../harness/statements/http-messages.ts';
+import type { HttpRequest } from '../../../application/http/http-messages.ts';
 import type { Lookup } from '../lookups.ts';
 import type { SuiteServer } from './suite-server.ts';
 

@@ -3,7 +3,7 @@
  * recording shows whether it is worth racing.
  */
 
-import { identifiesUser } from '../../../harness/statements/http-messages.ts';
+import { identifiesUser } from '../../../application/http/http-messages.ts';
 import { type Field, withFields } from '../fields.ts';
 import type { Lookup } from '../lookups.ts';
 import type { Candidate } from './candidate.ts';

@@ -1,6 +1,6 @@
 /** Repeats a request until it is refused, to reach a limit that its test does not. */
 
-import { overlaps, resourcesOf } from '../../../harness/statements/access.ts';
+import { overlaps, resourcesOf } from '../../../application/statements/access.ts';
 import type { Change, Json } from '../../serial/outcome.ts';
 import { withFields } from '../fields.ts';
 import type { RecordedRequest } from '../trial.ts';

@@ -1,7 +1,7 @@
 /** Follows the requests of one test, to find its users and the limits that it reaches. */
 
-import { overlaps } from '../../../harness/statements/access.ts';
-import { resourcesOf } from '../../../harness/statements/footprint.ts';
+import { overlaps } from '../../../application/statements/access.ts';
+import { resourcesOf } from '../../../application/statements/footprint.ts';
 import { conditionsIn } from '../lookups.ts';
 import { type Candidate, hasSucceeded, haveSameSettings, type SuiteStatement } from './candidate.ts';
 import { isOfSessions } from './deviation.ts';

@@ -3,7 +3,7 @@
  * cannot show that two requests lose each other's change.
  */
 
-import { overlaps } from '../../../harness/statements/access.ts';
+import { overlaps } from '../../../application/statements/access.ts';
 import type { Candidate } from './candidate.ts';
 import { movedCasesOf } from './fixture-cases.ts';
 import type { HarvestedCase } from './harvest.ts';

@@ -1,5 +1,5 @@
-import type { Test } from '../../../harness/spec/resolved-test.ts';
-import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
+import type { Test } from '../../../harness/run/resolved-test.ts';
+import type { ContainerSystem } from '../../../harness/systems/server-definition.ts';
 
 /** Whether the application has a role without clients, which may run the tasks that a suite runs inline. */
 export function hasWorkerRole({ roles = [] }: Test, { databases = {}, standIns = {} }: ContainerSystem): boolean {

@@ -1,7 +1,7 @@
 /** Reads the names of tasks from the values that a statement sends. */
 
-import { contentOf, isString, tokensOf } from '../../../harness/sql/sql-tokens.ts';
-import type { ExactValue, SqlRequest } from '../../../harness/statements/decoded-request.ts';
+import { contentOf, isString, tokensOf } from '../../../application/sql/sql-tokens.ts';
+import type { ExactValue, SqlRequest } from '../../../harness/recording/decoded-request.ts';
 
 /** A binary value has one character for each byte, and a long one is cut. */
 export function payloadText(value: ExactValue | undefined): string {

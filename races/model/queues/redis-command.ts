@@ -1,6 +1,6 @@
 /** Separates the keys of a Redis command from its values, for the commands that job queues use. */
 
-import type { ExactValue, RedisRequest } from '../../../harness/statements/decoded-request.ts';
+import type { ExactValue, RedisRequest } from '../../../harness/recording/decoded-request.ts';
 import { payloadText } from './payloads.ts';
 
 export interface RedisCommand {

@@ -1,6 +1,6 @@
 /** Learns from the commands of a run which keys belong to queue libraries. */
 
-import type { RedisRequest } from '../../../harness/statements/decoded-request.ts';
+import type { RedisRequest } from '../../../harness/recording/decoded-request.ts';
 import type { Installation, QueueUse } from './installation.ts';
 import { isBlockingRead, type RedisCommand, redisCommandOf } from './redis-command.ts';
 import { isAmbiguousBookkeeping, type RedisQueue, redisQueues } from './redis-queues.ts';

@@ -1,6 +1,6 @@
 /** The job queues that keep their data in SQL tables. */
 
-import type { SqlRequest } from '../../../harness/statements/decoded-request.ts';
+import type { SqlRequest } from '../../../harness/recording/decoded-request.ts';
 import { argumentOf, insertedValueOf, jsonFieldOf, payloadText } from './payloads.ts';
 
 export interface SqlQueue {

@@ -1,7 +1,7 @@
 /** Learns from the schemas of a run which tables belong to queue libraries. */
 
-import type { SqlRequest } from '../../../harness/statements/decoded-request.ts';
-import type { Footprint } from '../../../harness/statements/footprint.ts';
+import type { Footprint } from '../../../application/statements/footprint.ts';
+import type { SqlRequest } from '../../../harness/recording/decoded-request.ts';
 import { matcherOf } from '../../serial/generated-values.ts';
 import type { Installation, QueueUse } from './installation.ts';
 import { payloadText } from './payloads.ts';

@@ -1,6 +1,6 @@
 /** Leaves the bookkeeping of queues out of comparisons, because a job may run more often, or on another worker. */
 
-import { overlaps, resourcesOf } from '../../../harness/statements/access.ts';
+import { overlaps, resourcesOf } from '../../../application/statements/access.ts';
 import { describeInstallation, queuePlacesOf } from '../../model/queues.ts';
 import { allowances } from '../../serial/allowances/allowances.ts';
 import type { DataRules } from '../../serial/generated-values.ts';

@@ -3,8 +3,8 @@
  * after it, so no serial run shows its writes.
  */
 
+import { overlaps, resourcesOf, withoutWritesTo } from '../../../application/statements/access.ts';
 import { groupBy } from '../../../checkers/group-by.ts';
-import { overlaps, resourcesOf, withoutWritesTo } from '../../../harness/statements/access.ts';
 import type { Background } from '../../model/trial.ts';
 import type { Pair } from '../pairs.ts';
 import type { RecordedTest } from '../recorded-test.ts';

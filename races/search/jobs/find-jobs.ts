@@ -1,7 +1,7 @@
 /** Finds the jobs of a test, by sending single requests and watching the day after each. */
 
+import { conflicts, resourcesOf } from '../../../application/statements/access.ts';
 import { groupBy } from '../../../checkers/group-by.ts';
-import { conflicts, resourcesOf } from '../../../harness/statements/access.ts';
 import { jobMsMax, mayBeginJob } from '../../model/jobs.ts';
 import { distinctInstallations } from '../../model/queues.ts';
 import type { Background } from '../../model/trial.ts';

@@ -1,6 +1,6 @@
 /** The comparisons that only pairs with a job need. */
 
-import { overlaps } from '../../../harness/statements/access.ts';
+import { overlaps } from '../../../application/statements/access.ts';
 import { isSqlProtocol } from '../../../harness/systems/databases.ts';
 import type { Gaps } from '../../model/gaps.ts';
 import { type JobFault, mayBeginJob, takesLock } from '../../model/jobs.ts';

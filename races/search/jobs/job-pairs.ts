@@ -1,8 +1,8 @@
 /** Chooses the faults of each job, and the jobs and requests with which it races. */
 
+import { conflicts, overlaps, resourcesOf } from '../../../application/statements/access.ts';
+import type { Resources } from '../../../application/statements/footprint.ts';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
-import { conflicts, overlaps, resourcesOf } from '../../../harness/statements/access.ts';
-import type { Resources } from '../../../harness/statements/footprint.ts';
 import type { JobFault } from '../../model/jobs.ts';
 import { losesJobOnKill } from '../../model/queues.ts';
 import { followersOf, mayWriteItself } from '../followers.ts';

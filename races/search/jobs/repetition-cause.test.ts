@@ -8,7 +8,7 @@ import {
   sql,
   stepsOf,
   unanswered,
-} from '../../../harness/causes/testing/built-steps.ts';
+} from '../../../application/causes/testing/built-steps.ts';
 import { causeOfJobFault, causeOfRepetition } from './repetition-cause.ts';
 
 const mails = (actual, serial) => ({ table: 'mails', inserted: { actual, serial }, rows: [{ columns: [] }] });

@@ -1,10 +1,17 @@
 /** Explains work that is repeated or lost: by a job after a fault, or by a second delivery. */
 
-import type { ApplicationStep, Cause } from '../../../harness/causes/application-trace.ts';
-import { CauseDraft } from '../../../harness/causes/cause-draft.ts';
-import { mainWriteOf } from '../../../harness/causes/fault-cause.ts';
-import { compareRows, effectOf, hasEffect, isWrite, Statements, touches } from '../../../harness/causes/statements.ts';
-import { overlaps } from '../../../harness/statements/access.ts';
+import { CauseDraft } from '../../../application/causes/cause-draft.ts';
+import { mainWriteOf } from '../../../application/causes/fault-cause.ts';
+import {
+  compareRows,
+  effectOf,
+  hasEffect,
+  isWrite,
+  Statements,
+  touches,
+} from '../../../application/causes/statements.ts';
+import { overlaps } from '../../../application/statements/access.ts';
+import type { ApplicationStep, Cause } from '../../../harness/explanations/application-trace.ts';
 import type { JobFault } from '../../model/jobs.ts';
 import type { RaceForm } from '../../model/results.ts';
 import type { TableDifference } from '../../serial/outcome.ts';

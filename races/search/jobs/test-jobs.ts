@@ -1,7 +1,7 @@
 /** Describes the units of work that change data as participants of pairs, like requests. */
 
+import { overlaps, resourcesOf } from '../../../application/statements/access.ts';
 import { groupBy } from '../../../checkers/group-by.ts';
-import { overlaps, resourcesOf } from '../../../harness/statements/access.ts';
 import { type Activity, mayBeginJob, takesLock } from '../../model/jobs.ts';
 import { queuePlacesOf } from '../../model/queues.ts';
 import type { Statement } from '../../model/trial.ts';

@@ -1,6 +1,6 @@
 /** Records the test of a scripted application, and watches its jobs. */
 
-import { resourcesOf } from '../../../harness/statements/access.ts';
+import { resourcesOf } from '../../../application/statements/access.ts';
 import { deviationFromTest } from '../../model/harvest/deviation.ts';
 import type { HarvestedRequest } from '../../model/harvest/harvest.ts';
 import type { Burst } from '../../model/jobs.ts';

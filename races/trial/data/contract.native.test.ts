@@ -2,8 +2,8 @@
 
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { connectMysql } from '../../../harness/sql/mysql-client.ts';
-import { connectPostgres, usingPostgres } from '../../../harness/sql/postgres-client.ts';
+import { connectMysql } from '../../../application/sql/mysql-client.ts';
+import { connectPostgres, usingPostgres } from '../../../application/sql/postgres-client.ts';
 import { freePorts } from '../../../runtime/real/loopback/free-ports.ts';
 import { hasServer, installedMysql } from '../../../targets/real/databases/mysql/testing/target.ts';
 import { hasServers } from '../../../targets/real/databases/testing/target.ts';

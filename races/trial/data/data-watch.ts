@@ -1,7 +1,7 @@
 /** Watches all of a target's databases and stand-ins. */
 
 import { setMaxListeners } from 'node:events';
-import type { Footprint } from '../../../harness/statements/footprint.ts';
+import type { Footprint } from '../../../application/statements/footprint.ts';
 import type { DatabaseProtocol } from '../../../harness/systems/database-protocol.ts';
 import { protocolOfUrl } from '../../../harness/systems/databases.ts';
 import type { NamedNode } from '../../../runtime/cluster/addresses.ts';

@@ -5,7 +5,7 @@
  * While it is tempting to stop a statement at its commit, many of InnoDB's reads would then wait for its new rows, and hide the race.
  */
 
-import { isAccepted } from '../../../harness/sql/mysql-client.ts';
+import { isAccepted } from '../../../application/sql/mysql-client.ts';
 import type { WrittenTable } from '../../model/statement-interior.ts';
 import type { Query, Schema, Table } from './mysql-schema.ts';
 import type { Waiters, WriteBarrier } from './store.ts';

@@ -2,8 +2,8 @@
 
 import fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
+import { connectMysql, exactValues, isAccepted } from '../../../application/sql/mysql-client.ts';
 import { sized } from '../../../dev/testing/cases.ts';
-import { connectMysql, exactValues, isAccepted } from '../../../harness/sql/mysql-client.ts';
 import { hasServer, installedMysql } from '../../../targets/real/databases/mysql/testing/target.ts';
 import { DataWatch } from './data-watch.ts';
 import { largeTableRows } from './mysql-candidates.ts';

@@ -4,8 +4,8 @@
  * In every doubtful case, all rows of the table are candidates.
  */
 
+import { isAccepted } from '../../../application/sql/mysql-client.ts';
 import { groupBy } from '../../../checkers/group-by.ts';
-import { isAccepted } from '../../../harness/sql/mysql-client.ts';
 import { filterByKeys, type Key, KeyLog, keysMax, type LoggedKeys } from './mysql-key-log.ts';
 import { type Cascade, inBatches, type Query, type Schema, type Table } from './mysql-schema.ts';
 

@@ -1,7 +1,7 @@
 /** The AUTO_INCREMENT counters of MySQL and MariaDB, and the sequences of MariaDB. One that cannot be moved stays as it is. */
 
-import { isAccepted } from '../../../harness/sql/mysql-client.ts';
-import { userSchemas } from '../../../harness/sql/mysql-syntax.ts';
+import { isAccepted } from '../../../application/sql/mysql-client.ts';
+import { userSchemas } from '../../../application/sql/mysql-syntax.ts';
 import { type Counter, Counters } from './counter.ts';
 import { type Query, quotedNameOf, type Schema, type Table, type TableName, tableName } from './mysql-schema.ts';
 

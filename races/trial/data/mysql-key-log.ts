@@ -9,7 +9,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { isAccepted } from '../../../harness/sql/mysql-client.ts';
+import { isAccepted } from '../../../application/sql/mysql-client.ts';
 import { keyLogPrefix } from '../../model/own-statements.ts';
 import type { Column, Query, Table, Trigger } from './mysql-schema.ts';
 

@@ -1,7 +1,7 @@
 /** Reads the tables and keys of all databases on a MySQL or MariaDB server, except the server's own. */
 
+import { quotedName, userSchemas } from '../../../application/sql/mysql-syntax.ts';
 import { groupBy } from '../../../checkers/group-by.ts';
-import { quotedName, userSchemas } from '../../../harness/sql/mysql-syntax.ts';
 import { keyLogPrefix } from '../../model/own-statements.ts';
 import type { TableColumns } from '../../model/queues.ts';
 import type { IdColumn } from '../../serial/generated-values.ts';

@@ -4,8 +4,13 @@
  * hashes are read. A table without transactions, as with MyISAM, is copied.
  */
 
+import {
+  connectMysql,
+  exactValues,
+  type MysqlClient,
+  mysqlErrorNumberOf,
+} from '../../../application/sql/mysql-client.ts';
 import { groupBy } from '../../../checkers/group-by.ts';
-import { connectMysql, exactValues, type MysqlClient, mysqlErrorNumberOf } from '../../../harness/sql/mysql-client.ts';
 import { ownStatementTag } from '../../model/own-statements.ts';
 import type { Change, Row } from '../../serial/outcome.ts';
 import { MysqlBarrier } from './mysql-barrier.ts';

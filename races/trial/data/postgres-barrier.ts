@@ -3,7 +3,7 @@
  * then done all their work and keep all their locks, as they do while a slow disk syncs.
  */
 
-import { sqlStateOf } from '../../../harness/sql/postgres-client.ts';
+import { sqlStateOf } from '../../../application/sql/postgres-client.ts';
 import type { WrittenTable } from '../../model/statement-interior.ts';
 import type { Table } from './postgres-schema.ts';
 import type { Query } from './postgres-session.ts';

@@ -3,7 +3,7 @@
  * of its own. Tables keep their names, because statements do not name their database either.
  */
 
-import { sqlStateOf, usingPostgres } from '../../../harness/sql/postgres-client.ts';
+import { sqlStateOf, usingPostgres } from '../../../application/sql/postgres-client.ts';
 import type { Change, Row } from '../../serial/outcome.ts';
 import { PostgresStore } from './postgres.ts';
 import { ServerBarrier } from './postgres-barrier.ts';

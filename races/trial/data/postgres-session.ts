@@ -1,6 +1,6 @@
 /** One of ftest's own connections to PostgreSQL. */
 
-import type { PostgresClient } from '../../../harness/sql/postgres-client.ts';
+import type { PostgresClient } from '../../../application/sql/postgres-client.ts';
 import { ownStatementTag } from '../../model/own-statements.ts';
 
 export interface Query {

@@ -3,7 +3,7 @@
  * that some transaction has deleted, replaced, or locked. Another lists the current ones.
  */
 
-import { connectPostgres } from '../../../harness/sql/postgres-client.ts';
+import { connectPostgres } from '../../../application/sql/postgres-client.ts';
 import { parseJson } from '../../serial/exact-json.ts';
 import type { Change, Row } from '../../serial/outcome.ts';
 import { PostgresBarrier } from './postgres-barrier.ts';

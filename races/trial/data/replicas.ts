@@ -1,8 +1,8 @@
 /** Asks servers whether they replicate another, because the rows of a replica must not count twice. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { mysqlErrorNumberOf, usingMysql } from '../../../harness/sql/mysql-client.ts';
-import { sqlStateOf, usingPostgres } from '../../../harness/sql/postgres-client.ts';
+import { mysqlErrorNumberOf, usingMysql } from '../../../application/sql/mysql-client.ts';
+import { sqlStateOf, usingPostgres } from '../../../application/sql/postgres-client.ts';
 import type { DatabaseProtocol } from '../../../harness/systems/database-protocol.ts';
 import { ownStatementTag } from '../../model/own-statements.ts';
 import { queryOf } from './postgres-session.ts';

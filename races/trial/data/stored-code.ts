@@ -3,8 +3,8 @@
  * only at their words. Its estimates choose experiments, and never decide a verdict.
  */
 
+import { isComment, isString, tokensOf } from '../../../application/sql/sql-tokens.ts';
 import { groupBy } from '../../../checkers/group-by.ts';
-import { isComment, isString, tokensOf } from '../../../harness/sql/sql-tokens.ts';
 
 /** Code that may run if a statement has this name in it. A trigger has the name of its table. */
 export interface Definition {

@@ -4,9 +4,9 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { withoutWritesTo } from '../../../application/statements/access.ts';
 import { getOrInsert } from '../../../checkers/group-by.ts';
 import type { ProgramStep } from '../../../harness/recording/program-steps.ts';
-import { withoutWritesTo } from '../../../harness/statements/access.ts';
 import { descriptorOf, isSqlProtocol } from '../../../harness/systems/databases.ts';
 import { type Activity, type Burst, type EnqueuedTask, jobMsMax, mayBeginJob } from '../../model/jobs.ts';
 import type { Background, Statement } from '../../model/trial.ts';

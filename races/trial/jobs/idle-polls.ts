@@ -1,5 +1,5 @@
-import type { ApplicationStep } from '../../../harness/causes/application-trace.ts';
-import { tablesOf } from '../../../harness/causes/statements.ts';
+import { tablesOf } from '../../../application/causes/statements.ts';
+import type { ApplicationStep } from '../../../harness/explanations/application-trace.ts';
 
 const usesData = (step: ApplicationStep): boolean => tablesOf(step).length > 0;
 

@@ -1,6 +1,6 @@
 /** The requests and jobs of an experiment, and the operations on them from which its scripts are built. */
 
-import { type HttpRequest, textOf } from '../../../harness/statements/http-messages.ts';
+import { type HttpRequest, textOf } from '../../../application/http/http-messages.ts';
 import { truncate } from '../../../history/display.ts';
 import type { Application } from '../../../runtime/user-tests/application.ts';
 import { requestNameOf } from '../../model/names.ts';

@@ -1,6 +1,6 @@
 /** Replays the recording of `--har` as a source of requests. */
 
-import type { HttpRequest, HttpResponse } from '../../../harness/statements/http-messages.ts';
+import type { HttpRequest, HttpResponse } from '../../../application/http/http-messages.ts';
 import { Application, decompressed } from '../../../runtime/user-tests/application.ts';
 import { endpointAt } from '../../../runtime/user-tests/test-urls.ts';
 import { HarReplay } from '../../model/har/har-replay.ts';

@@ -5,11 +5,11 @@
 
 import type { ClusterBehaviour, LeaderSource } from '../../../harness/recording/cluster-behaviour.ts';
 import type { Completion } from '../../../harness/run/interfaces.ts';
+import type { Test } from '../../../harness/run/resolved-test.ts';
 import { beginsFault, type Fault, inverses, type Link } from '../../../harness/spec/fault.ts';
-import type { Test } from '../../../harness/spec/resolved-test.ts';
-import { clientsFindNodes } from '../../../harness/systems/container-system.ts';
 import { replicasOf } from '../../../harness/systems/replicas.ts';
 import { clientNodesOf } from '../../../harness/systems/roles.ts';
+import { clientsFindNodes } from '../../../harness/systems/server-definition.ts';
 import type { Op } from '../../../history/op.ts';
 import { isRefusal, isUnsupported } from '../../../history/refusal.ts';
 import { nsPerMs } from '../../../history/time-units.ts';

@@ -1,11 +1,11 @@
 /** Describes the statements of MySQL and MariaDB, and their results, in the same terms as those of PostgreSQL. */
 
-import type { ResultRows } from '../../../harness/causes/application-trace.ts';
+import { maskMysqlError } from '../../../application/credentials/sql-secrets.ts';
+import { firstWordOf } from '../../../application/sql/sql-tokens.ts';
+import type { ResultRows } from '../../../harness/explanations/application-trace.ts';
+import type { StatementResult } from '../../../harness/recording/decoded-request.ts';
 import { isCredentialName } from '../../../harness/secrets/credential-names.ts';
 import { secretMask } from '../../../harness/secrets/secrets.ts';
-import { maskMysqlError } from '../../../harness/secrets/sql-secrets.ts';
-import { firstWordOf } from '../../../harness/sql/sql-tokens.ts';
-import type { StatementResult } from '../../../harness/statements/decoded-request.ts';
 import type { Consume, Decoder, Exchanges } from '../decoder.ts';
 import { rowsKeptMax, rowsShownMax, rowsText, unnamed } from '../result-text.ts';
 import type { PayloadReader } from './packets.ts';

@@ -1,6 +1,6 @@
 /** Follows the packets of the server's response to one command. */
 
-import type { StatementError } from '../../../harness/statements/decoded-request.ts';
+import type { StatementError } from '../../../harness/recording/decoded-request.ts';
 import { rowsKeptMax } from '../result-text.ts';
 import { Fields, type Payload } from './packets.ts';
 

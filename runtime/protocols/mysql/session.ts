@@ -3,9 +3,9 @@
  * both directions from the start, because the server chooses the capabilities and the ids of prepared statements.
  */
 
-import { statementText } from '../../../harness/secrets/sql-secrets.ts';
-import { inStandardNotation, parameterCountOf } from '../../../harness/sql/mysql-syntax.ts';
-import type { SqlRequest, TransactionState } from '../../../harness/statements/decoded-request.ts';
+import { statementText } from '../../../application/credentials/sql-secrets.ts';
+import { inStandardNotation, parameterCountOf } from '../../../application/sql/mysql-syntax.ts';
+import type { SqlRequest, TransactionState } from '../../../harness/recording/decoded-request.ts';
 import { exactValueOf, type WireValue, wireText } from '../decoder.ts';
 import { matchedSql } from '../matched-text.ts';
 import type { MysqlQueryFormat } from '../side-query.ts';

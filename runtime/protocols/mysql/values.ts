@@ -1,6 +1,6 @@
 /** Decodes the values of MySQL's rows and parameters (https://mariadb.com/docs/server/reference/clientserver-protocol). */
 
-import { textOfBytes } from '../../../harness/sql/mysql-client.ts';
+import { textOfBytes } from '../../../application/sql/mysql-client.ts';
 import { type WireValue, wireText } from '../decoder.ts';
 import { Fields } from './packets.ts';
 

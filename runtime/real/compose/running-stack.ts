@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Docker from 'dockerode';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import { LogTail, quoteLog } from '../../../harness/diagnostics/log-tail.ts';
+import { LogTail, quoteLog } from '../../../harness/results/log-tail.ts';
 import type { Announce } from '../../../harness/run/interfaces.ts';
 import { displayMs } from '../../../history/display.ts';
 import type { Observer } from '../../cluster/observer.ts';

@@ -9,7 +9,11 @@ import { errorWith, mentioning } from '../../../dev/testing/error-with.ts';
 import { expectValid } from '../../../dev/testing/verdicts.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
 import { splitWords } from '../../../harness/support/split-words.ts';
-import { type ContainerSystem, defaultNodeCountOf, type Placement } from '../../../harness/systems/container-system.ts';
+import {
+  type ContainerSystem,
+  defaultNodeCountOf,
+  type Placement,
+} from '../../../harness/systems/server-definition.ts';
 import { withKind } from '../../../harness/systems/target-kind.ts';
 import { checkPlan, completeTarget } from '../../../harness/systems/validate-target.ts';
 import { etcd } from '../../../targets/real/etcd/system.ts';

@@ -13,7 +13,7 @@ import { asJson, isRecord } from '../../../harness/diagnostics/definition-checks
 import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
 import { splitWords } from '../../../harness/support/split-words.ts';
-import type { ContainerPlan, ContainerSystem, ImageSource } from '../../../harness/systems/container-system.ts';
+import type { ContainerPlan, ContainerSystem, ImageSource } from '../../../harness/systems/server-definition.ts';
 import { startAdvice, type Variables } from '../../../harness/systems/stack.ts';
 import { decodedText } from '../../../history/encoding.ts';
 import { interpolate } from './compose-text.ts';

@@ -13,7 +13,7 @@ import { mentioning } from '../../../dev/testing/error-with.ts';
 import { expectValid } from '../../../dev/testing/verdicts.ts';
 import type { Runtime } from '../../../harness/run/interfaces.ts';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
-import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
+import type { ContainerSystem } from '../../../harness/systems/server-definition.ts';
 import { withKind } from '../../../harness/systems/target-kind.ts';
 import { findLibfaketime } from '../../installed.ts';
 import { runLabel } from '../../os/labels.ts';

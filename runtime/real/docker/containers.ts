@@ -5,7 +5,7 @@ import type Docker from 'dockerode';
 import { getOrInsert } from '../../../checkers/group-by.ts';
 import type { Announce } from '../../../harness/run/interfaces.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
-import type { ContainerPlan, ImageSource } from '../../../harness/systems/container-system.ts';
+import type { ContainerPlan, ImageSource } from '../../../harness/systems/server-definition.ts';
 import { unlessAborted } from '../../interruption.ts';
 import { type Labels, runLabel } from '../../os/labels.ts';
 import type { Attach } from '../../os/shell.ts';

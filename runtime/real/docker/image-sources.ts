@@ -7,7 +7,7 @@ import {
   type Installation,
   installInstructions,
   type MachineProgram,
-} from '../../../harness/systems/container-system.ts';
+} from '../../../harness/systems/server-definition.ts';
 import { findProgram, pathOf, whyTooOld } from '../../installed.ts';
 import { type BuildContext, readBuildContext } from './build-context.ts';
 import { openBuildSession } from './build-session.ts';

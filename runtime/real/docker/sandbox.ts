@@ -5,7 +5,7 @@
 import { relative } from 'node:path/posix';
 import type Docker from 'dockerode';
 import type { DamagedFile, FileDamage } from '../../../harness/spec/fault.ts';
-import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
+import type { ContainerPlan } from '../../../harness/systems/server-definition.ts';
 import { withRetries } from '../../interruption.ts';
 import type { Attached } from '../../os/shell.ts';
 import type { Sandbox, SandboxState } from '../../pods/sandbox.ts';

@@ -6,8 +6,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { Fault } from '../../../harness/spec/fault.ts';
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import type { ExternalCluster, FaultControl } from '../../../harness/systems/external-cluster.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { settleAll } from '../../interruption.ts';
 import { describeError, withTimeout } from '../../with-timeout.ts';
 import { changesFor, type InjectedFault, idOf, narrowFault } from './injected.ts';

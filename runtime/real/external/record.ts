@@ -9,7 +9,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import type { Labels } from '../../os/labels.ts';
 import type { InjectedFault } from './injected.ts';
 

@@ -1,9 +1,9 @@
 /** The external runtime: tests an existing cluster through the target's clients and fault callbacks. */
 import { resolve } from 'node:path';
+import { readAudit } from '../../../application/sql/audit-file.ts';
 import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
 import type { Execution, Runtime, Session } from '../../../harness/run/interfaces.ts';
 import { driveRealTime } from '../../../harness/run/real-time-driver.ts';
-import { readAudit } from '../../../harness/scenarios/audit-file.ts';
 import type { FaultName } from '../../../harness/spec/fault.ts';
 import { canBeInjected, type ExternalCluster } from '../../../harness/systems/external-cluster.ts';
 import type { TestedSystem } from '../../../harness/systems/target-kind.ts';

@@ -6,7 +6,7 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type DiskModel, diskModelOf } from '../../../harness/options/spec-options.ts';
-import type { Test } from '../../../harness/spec/resolved-test.ts';
+import type { Test } from '../../../harness/run/resolved-test.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
 import { hasTriggerOn } from '../../../harness/systems/server-triggers.ts';
 import { diskFaults, type NodeDisk } from '../../disk/node-disk.ts';

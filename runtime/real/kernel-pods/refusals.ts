@@ -1,11 +1,11 @@
 /** Decides which faults cannot be injected into pods, in general or because of the system or the kernel. */
 
+import type { Test } from '../../../harness/run/resolved-test.ts';
 import { type FaultName, isClockFault } from '../../../harness/spec/fault.ts';
-import type { Test } from '../../../harness/spec/resolved-test.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
-import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
 import { hasDistinctPorts, sharesLocalhost } from '../../../harness/systems/localhost.ts';
 import { textOfPlan } from '../../../harness/systems/plan-text.ts';
+import type { ContainerSystem } from '../../../harness/systems/server-definition.ts';
 import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
 import { firstPlan, plansOf } from '../../../harness/systems/validate-target.ts';
 import { diskFaults } from '../../disk/node-disk.ts';

@@ -1,9 +1,9 @@
 /** Runs a test on a cluster of pods. */
 
+import { readAudit } from '../../../application/sql/audit-file.ts';
 import type { Announce, Execution, Session } from '../../../harness/run/interfaces.ts';
 import { driveRealTime } from '../../../harness/run/real-time-driver.ts';
 import { startFailureOf } from '../../../harness/run/start-up.ts';
-import { readAudit } from '../../../harness/scenarios/audit-file.ts';
 import { machineNs, type Observer } from '../../cluster/observer.ts';
 import { unlessAborted } from '../../interruption.ts';
 import type { PodCluster } from '../../pods/cluster.ts';

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { deserialize, serialize } from 'node:v8';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
+import { unprivilegedUser } from '../../../harness/systems/databases.ts';
 import {
   type ContainerPlan,
   type ContainerSystem,
@@ -15,8 +16,7 @@ import {
   type Placement,
   type Ports,
   portsOf,
-} from '../../../harness/systems/container-system.ts';
-import { unprivilegedUser } from '../../../harness/systems/databases.ts';
+} from '../../../harness/systems/server-definition.ts';
 import { readTree, writeTree } from '../../disk/file-tree.ts';
 import { checkPrograms, fingerprintOf } from '../../installed.ts';
 import type { Reaper } from '../../os/reaper.ts';

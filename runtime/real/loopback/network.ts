@@ -12,7 +12,7 @@ import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { ConnectionFault, ConnectionHits, Link } from '../../../harness/spec/fault.ts';
-import type { Ports } from '../../../harness/systems/container-system.ts';
+import type { Ports } from '../../../harness/systems/server-definition.ts';
 import { Gate, type GateControl, type GateOptions, Gates } from '../../holds/gates.ts';
 import type { Proxies } from '../../pods/hosting.ts';
 import type { Delay } from '../../pods/peer-link.ts';

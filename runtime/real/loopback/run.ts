@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Execution, Session } from '../../../harness/run/interfaces.ts';
 import { type FaultName, faultsWhere } from '../../../harness/spec/fault.ts';
-import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
+import type { ContainerSystem } from '../../../harness/systems/server-definition.ts';
 import type { OfKind } from '../../../harness/systems/target-kind.ts';
 import { Observer } from '../../cluster/observer.ts';
 import { diskFaults } from '../../disk/node-disk.ts';

@@ -12,7 +12,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { DamagedFile, FileDamage } from '../../../harness/spec/fault.ts';
-import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
+import type { ContainerPlan } from '../../../harness/systems/server-definition.ts';
 import { damageFileIn } from '../../os/damage.ts';
 import { exitCodeOf, followOutput } from '../../os/program.ts';
 import type { Reaper } from '../../os/reaper.ts';

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
-import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
+import type { ContainerPlan } from '../../../harness/systems/server-definition.ts';
 import { checkPrograms, pathOf, whyTooOld } from '../../installed.ts';
 import { startProgram } from '../../os/program.ts';
 import { identityOf } from './identity.ts';

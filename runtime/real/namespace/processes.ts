@@ -1,7 +1,7 @@
 import { appendFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
+import type { ContainerPlan } from '../../../harness/systems/server-definition.ts';
 import { faketimeLibrary, findProgram, fingerprintOf, serverOf } from '../../installed.ts';
 import { settleAll } from '../../interruption.ts';
 import type { Volume } from '../../os/damage.ts';

@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
+import type { ContainerPlan } from '../../../harness/systems/server-definition.ts';
 import { bundle } from '../../testing/bundle.ts';
 import { namespaceRunsOf, whyNoNamespaces } from '../../testing/namespaces.ts';
 import { runUntil } from '../../testing/run-until.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { DamagedFile, FileDamage } from '../../../harness/spec/fault.ts';
-import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
+import type { ContainerPlan } from '../../../harness/systems/server-definition.ts';
 import { damageFileIn, type Volume } from '../../os/damage.ts';
 import { startProgram } from '../../os/program.ts';
 import { asRoot, type Command, runAsRoot } from '../../os/root.ts';

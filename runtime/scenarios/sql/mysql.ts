@@ -1,7 +1,12 @@
+import {
+  exactValues,
+  type MysqlClient,
+  mysqlErrorNumberOf,
+  usingMysql,
+} from '../../../application/sql/mysql-client.ts';
+import { inStandardNotation } from '../../../application/sql/mysql-syntax.ts';
+import { SqlOutline } from '../../../application/sql/sql-outline.ts';
 import { withCredentialsMasked } from '../../../harness/secrets/secrets.ts';
-import { exactValues, type MysqlClient, mysqlErrorNumberOf, usingMysql } from '../../../harness/sql/mysql-client.ts';
-import { inStandardNotation } from '../../../harness/sql/mysql-syntax.ts';
-import { SqlOutline } from '../../../harness/sql/sql-outline.ts';
 import { withTimeout } from '../../with-timeout.ts';
 import {
   type AuditSession,

@@ -1,5 +1,5 @@
+import { type PostgresClient, sqlStateOf, usingPostgres } from '../../../application/sql/postgres-client.ts';
 import { withCredentialsMasked } from '../../../harness/secrets/secrets.ts';
-import { type PostgresClient, sqlStateOf, usingPostgres } from '../../../harness/sql/postgres-client.ts';
 import { parseExact } from '../../../harness/support/parse-exact.ts';
 import { displayList, truncate } from '../../../history/display.ts';
 import { type AuditSession, type Evaluation, queryTimeoutMs, rowsMax, type SqlDriver } from './driver.ts';

@@ -1,5 +1,5 @@
 /** Asks PostgreSQL's planner whether a query can be empty. Unlike a parser, it also sees through views and custom aggregates. */
-import type { PostgresClient } from '../../../harness/sql/postgres-client.ts';
+import type { PostgresClient } from '../../../application/sql/postgres-client.ts';
 
 /** A node in the output of `EXPLAIN (FORMAT JSON)`. */
 interface PlanNode {

@@ -3,8 +3,8 @@ import { seeds } from '../../../dev/testing/cases.ts';
 import { createRegistry } from '../../../engine/registry.ts';
 import { ScheduleRecorder } from '../../../explore/shrink/recorded-schedule.ts';
 import { unrecorded } from '../../../harness/run/memory-journal.ts';
+import { resolveTest } from '../../../harness/run/resolved-test.ts';
 import { runTest } from '../../../harness/run/run.ts';
-import { resolveTest } from '../../../harness/spec/resolved-test.ts';
 import { defaultSpec } from '../../../harness/spec/spec.ts';
 import { indexTargets } from '../../../harness/systems/target-kind.ts';
 

@@ -19,9 +19,9 @@ import type {
   Runtime,
   Session,
 } from '../../../harness/run/interfaces.ts';
+import { nodeSystemOf } from '../../../harness/run/resolved-test.ts';
 import { readTimedStep } from '../../../harness/schedule/step-syntax.ts';
 import { type Fault, isFaultOp } from '../../../harness/spec/fault.ts';
-import { nodeSystemOf } from '../../../harness/spec/resolved-test.ts';
 import { type Random, randomStream } from '../../../harness/support/random.ts';
 import { clientNodesOf } from '../../../harness/systems/roles.ts';
 import type { Op } from '../../../history/op.ts';

@@ -1,9 +1,9 @@
 /** Executes a test of ordinary Node.js programs on this thread. */
 
+import { loadSqlParser } from '../../../application/sql/sql-parser.ts';
 import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Execution, Session } from '../../../harness/run/interfaces.ts';
 import { isClusterFile } from '../../../harness/spec/cluster-file-name.ts';
-import { loadSqlParser } from '../../../harness/sql/sql-parser.ts';
 import type { Trial } from '../../../races/model/trial.ts';
 import { recordingOf } from '../../../races/trial/sources/har.ts';
 import { withImageFolder } from '../linux/checkpoint/image-folder.ts';

@@ -3,10 +3,10 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, resolve } from 'node:path';
 import { SpecError } from '../../../harness/spec/spec.ts';
-import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
 import { runsOnlyNode } from '../../../harness/systems/node-command.ts';
 import { outsidePathsOf } from '../../../harness/systems/plan-text.ts';
 import { withoutInheritedFolders } from '../../../harness/systems/program-dir.ts';
+import type { ContainerPlan } from '../../../harness/systems/server-definition.ts';
 import { storeEntriesOf } from '../../disk/store-entries.ts';
 import { checkPrograms, findProgram, interpreterOf } from '../../installed.ts';
 import { user } from '../machine/facts.ts';

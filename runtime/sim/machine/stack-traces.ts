@@ -1,9 +1,9 @@
 /** Reduces stack traces to the frames of the user's program. */
 
 import { relative } from 'node:path';
+import { frameAt, framesMax, isDataAccessFile } from '../../../application/causes/calling-frames.ts';
 import { getOrInsert } from '../../../checkers/group-by.ts';
-import type { CallingFrame } from '../../../harness/causes/application-trace.ts';
-import { frameAt, framesMax, isDataAccessFile } from '../../../harness/causes/calling-frames.ts';
+import type { CallingFrame } from '../../../harness/explanations/application-trace.ts';
 import type { Incarnation } from './incarnation.ts';
 import { runAs } from './running.ts';
 import { type SourceLine, sourceMapOf } from './source-maps.ts';

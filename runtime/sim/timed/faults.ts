@@ -5,9 +5,9 @@
 
 import type { TriggeredNode } from '../../../harness/generators/generator.ts';
 import type { Completion } from '../../../harness/run/interfaces.ts';
+import type { Test } from '../../../harness/run/resolved-test.ts';
+import { nodeSystemOf } from '../../../harness/run/resolved-test.ts';
 import { beginsFault, type Fault } from '../../../harness/spec/fault.ts';
-import type { Test } from '../../../harness/spec/resolved-test.ts';
-import { nodeSystemOf } from '../../../harness/spec/resolved-test.ts';
 import { type Random, randomStream } from '../../../harness/support/random.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
 import type { Message } from '../../../node-contract/message.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { mentioning } from '../../../dev/testing/error-with.ts';
 import { createRegistry } from '../../../engine/registry.ts';
+import { resolveTest } from '../../../harness/run/resolved-test.ts';
 import { runTest } from '../../../harness/run/run.ts';
-import { resolveTest } from '../../../harness/spec/resolved-test.ts';
 import { defaultSpec } from '../../../harness/spec/spec.ts';
 import { indexTargets } from '../../../harness/systems/target-kind.ts';
 import type { Body } from '../../../node-contract/message.ts';

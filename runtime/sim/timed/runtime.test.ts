@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { createRegistry } from '../../../engine/registry.ts';
 import type { Journal } from '../../../harness/run/interfaces.ts';
+import { resolveTest } from '../../../harness/run/resolved-test.ts';
 import { runTest } from '../../../harness/run/run.ts';
-import { resolveTest } from '../../../harness/spec/resolved-test.ts';
 import { defaultSpec, type TestSpec } from '../../../harness/spec/spec.ts';
 import { indexTargets } from '../../../harness/systems/target-kind.ts';
 import type { Op } from '../../../history/op.ts';

@@ -17,11 +17,11 @@ import type {
   Runtime,
   Session,
 } from '../../../harness/run/interfaces.ts';
+import { nodeSystemOf } from '../../../harness/run/resolved-test.ts';
 import type { Settle } from '../../../harness/run/settling.ts';
 import type { Step } from '../../../harness/schedule/step-syntax.ts';
 import { isFaultOp } from '../../../harness/spec/fault.ts';
 import { withBothNames } from '../../../harness/spec/former-names.ts';
-import { nodeSystemOf } from '../../../harness/spec/resolved-test.ts';
 import { randomStream } from '../../../harness/support/random.ts';
 import type { Op } from '../../../history/op.ts';
 import { nsPerMs } from '../../../history/time-units.ts';

@@ -1,7 +1,7 @@
 /** Cassandra clients. Each client uses its own node as the coordinator of all its ops. */
 
 import { SpecError } from '../../../harness/spec/spec.ts';
-import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
+import type { ClientSetting, SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { type Connection, connect, type Level } from './connection.ts';
 import type { ExecuteOp } from './rows.ts';

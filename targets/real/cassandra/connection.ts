@@ -1,7 +1,7 @@
 /** Connections to a single node. The driver is configured not to retry statements or fail over to other nodes. */
 import type { Client, types } from 'cassandra-driver';
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import { importPeer } from '../../../harness/systems/peer-packages.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 
 export const nativePort = 9042;
 

@@ -1,7 +1,7 @@
 /** Starts Cassandra by its main class, because Maven provides the jars but not the launch scripts. */
 
 import { readdirSync } from 'node:fs';
-import type { ContainerPlan, Placement } from '../../../harness/systems/container-system.ts';
+import type { ContainerPlan, Placement } from '../../../harness/systems/server-definition.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { isOlder } from '../../../harness/systems/version-numbers.ts';
 import { imageOfJars, jarsIn } from '../java/jars.ts';

@@ -1,6 +1,6 @@
 /** Cassandra: a ring with three replicas of each row. */
 
-import { type Endpoint, recoveryAfter } from '../../../harness/systems/container-system.ts';
+import { type Endpoint, recoveryAfter } from '../../../harness/systems/server-definition.ts';
 import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';
 import { until } from '../until.ts';

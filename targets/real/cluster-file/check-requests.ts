@@ -1,5 +1,5 @@
 /** Validates the request lines before any node starts. */
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { type DataKey, dataPlaceholders, dataRequest } from './data-requests.ts';
 import { clusterKeys } from './keys.ts';
 import { hasPlaceholder } from './placeholders.ts';

@@ -8,7 +8,7 @@ import type {
   MemberStatus,
   SystemClient,
   SystemOperation,
-} from '../../../harness/systems/container-system.ts';
+} from '../../../harness/systems/server-definition.ts';
 import type { TargetDefinition } from '../../../harness/systems/validate-target.ts';
 import { checkRequests } from './check-requests.ts';
 import { parseClientLine } from './client-line.ts';

@@ -3,8 +3,8 @@
  * mismatch may come from a leader that has just been deposed, and whose write may still commit.
  */
 import { maskSecrets } from '../../../harness/secrets/secrets.ts';
-import type { Endpoint, SystemClient } from '../../../harness/systems/container-system.ts';
 import { NoAnswer } from '../../../harness/systems/http-client.ts';
+import type { Endpoint, SystemClient } from '../../../harness/systems/server-definition.ts';
 import { truncate } from '../../../history/display.ts';
 import { unexpectedReply } from '../../../history/refusal.ts';
 import type { Value } from '../../../history/value.ts';

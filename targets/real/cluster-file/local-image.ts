@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { splitWords } from '../../../harness/support/split-words.ts';
-import type { ImageSource, MachineProgram } from '../../../harness/systems/container-system.ts';
+import type { ImageSource, MachineProgram } from '../../../harness/systems/server-definition.ts';
 
 const shell: MachineProgram = { name: 'sh', debianPackage: 'dash' };
 

@@ -2,7 +2,7 @@
 import { posix, resolve } from 'node:path';
 import { SpecError } from '../../../harness/spec/spec.ts';
 import { readText } from '../../../harness/support/yaml-file.ts';
-import type { ContainerPlan, Placement } from '../../../harness/systems/container-system.ts';
+import type { ContainerPlan, Placement } from '../../../harness/systems/server-definition.ts';
 import type { TargetDefinition } from '../../../harness/systems/validate-target.ts';
 import type { TuningParameter } from '../../../node-contract/system.ts';
 import { localImageOf } from './local-image.ts';

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { getOrInsert } from '../../../checkers/group-by.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { type ClientKind, parseClientLine } from './client-line.ts';
 import { fill, type ListedNode, type Scope, scopeOf, type Values } from './placeholders.ts';
 import { type Fields, fieldsOf } from './replies/fields.ts';

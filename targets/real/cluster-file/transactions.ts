@@ -1,5 +1,5 @@
 /** The transactional workloads of the SQL clients, which use ftest's own tables. */
-import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
+import type { ContainerSystem, Endpoint } from '../../../harness/systems/server-definition.ts';
 import { isRolledBack as isRolledBackInMysql } from '../galera/connection.ts';
 import { isRolledBack as isRolledBackInPostgres } from '../postgres/connection.ts';
 import type { SqlConnection } from '../sql/connection.ts';

@@ -1,8 +1,8 @@
 /** Starts a CockroachDB node in the official image. */
 
 import { dirname } from 'node:path/posix';
-import type { ContainerPlan, Placement } from '../../../harness/systems/container-system.ts';
 import { imageOrServer } from '../../../harness/systems/program-dir.ts';
+import type { ContainerPlan, Placement } from '../../../harness/systems/server-definition.ts';
 import { flagsOf } from '../sql/flags.ts';
 
 export const sqlPort = 26257;

@@ -3,8 +3,9 @@
  *
  * @see https://developer.hashicorp.com/consul/api-docs/kv
  */
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
+
 import { HttpClient } from '../../../harness/systems/http-client.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import type { Json } from '../../../node-contract/message.ts';
 
 export const httpPort = 8500;

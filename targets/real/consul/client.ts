@@ -1,6 +1,6 @@
 /** Consul clients. Each client uses the agent on its own node. */
 
-import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
+import type { ClientSetting, SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { Json } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { preconditionFailed } from '../ops.ts';

@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Endpoint, Placement } from '../../../harness/systems/container-system.ts';
 import { isKnownLimitation } from '../../../harness/systems/guarantees.ts';
 import { reachAmong } from '../../../harness/systems/reach.ts';
+import type { Endpoint, Placement } from '../../../harness/systems/server-definition.ts';
 import { Agent, httpPort, Refusal } from './agent.ts';
 import { consul } from './system.ts';
 

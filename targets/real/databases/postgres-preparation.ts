@@ -1,6 +1,6 @@
 /** Gives a new PostgreSQL server its role, schema, and migrations. */
 
-import { type PostgresClient, usingPostgres } from '../../../harness/sql/postgres-client.ts';
+import { type PostgresClient, usingPostgres } from '../../../application/sql/postgres-client.ts';
 import type { PostgresDatabase, PreparedData } from '../../../harness/systems/databases.ts';
 import { superuser } from '../../../harness/systems/descriptors/postgres.ts';
 import { schemaFilesOf } from './migrations/layouts.ts';

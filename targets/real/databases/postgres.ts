@@ -1,16 +1,16 @@
 /** PostgreSQL as one of a target's `databases`. */
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { usingPostgres } from '../../../application/sql/postgres-client.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import { usingPostgres } from '../../../harness/sql/postgres-client.ts';
+import { databasePorts, type PostgresDatabase, unprivilegedUser, urlOf } from '../../../harness/systems/databases.ts';
+import { raceDefaults } from '../../../harness/systems/descriptors/postgres.ts';
 import {
   type ContainerPlan,
   defaultDataFolder,
   type Endpoint,
   type Placement,
-} from '../../../harness/systems/container-system.ts';
-import { databasePorts, type PostgresDatabase, unprivilegedUser, urlOf } from '../../../harness/systems/databases.ts';
-import { raceDefaults } from '../../../harness/systems/descriptors/postgres.ts';
+} from '../../../harness/systems/server-definition.ts';
 import { addToPath, machineImage } from '../postgres/installation.ts';
 import { embeddedInstallation, serverIn } from './installations.ts';
 import { preparePostgres } from './postgres-preparation.ts';

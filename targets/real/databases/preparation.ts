@@ -3,13 +3,13 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import type { Preparation, ScratchServer } from '../../../harness/systems/container-system.ts';
 import {
   databasePorts,
   type PreparedData,
   type SqlDatabase,
   superuserUrlOf,
 } from '../../../harness/systems/databases.ts';
+import type { Preparation, ScratchServer } from '../../../harness/systems/server-definition.ts';
 import { inputsHashOf } from './inputs.ts';
 import type { SchemaFile } from './migrations/layouts.ts';
 import type { DatabaseKind } from './with-databases.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { usingPostgres } from '../../../harness/sql/postgres-client.ts';
+import { usingPostgres } from '../../../application/sql/postgres-client.ts';
 import { alwaysReturnsRow } from '../../../runtime/scenarios/sql/query-plan.ts';
 import { both, hasServers, probed, useService } from './testing/target.ts';
 

@@ -1,8 +1,8 @@
 /** Redis as one of a target's `databases`. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { defaultDataFolder, installationOnPath } from '../../../harness/systems/container-system.ts';
 import { databasePorts, type RedisDatabase } from '../../../harness/systems/databases.ts';
+import { defaultDataFolder, installationOnPath } from '../../../harness/systems/server-definition.ts';
 import { serverIn } from './installations.ts';
 import type { DatabaseKind } from './with-databases.ts';
 

@@ -1,7 +1,8 @@
 /** The role as which the application connects. The schema and the migration run as the superuser. */
+
+import type { PostgresClient } from '../../../application/sql/postgres-client.ts';
+import type { SqlStatement } from '../../../application/sql/sql-statements.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
-import type { PostgresClient } from '../../../harness/sql/postgres-client.ts';
-import type { SqlStatement } from '../../../harness/sql/sql-statements.ts';
 import { displayList } from '../../../history/display.ts';
 
 const tablesNamedMax = 3;

@@ -1,8 +1,8 @@
 /** Applies SQL files as psql would: one statement at a time, and each file in its own session. */
 import type { DatabaseError } from 'pg';
+import { loadPg, type PostgresClient } from '../../../application/sql/postgres-client.ts';
+import type { SqlStatement } from '../../../application/sql/sql-statements.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
-import { loadPg, type PostgresClient } from '../../../harness/sql/postgres-client.ts';
-import type { SqlStatement } from '../../../harness/sql/sql-statements.ts';
 import { adaptedTo, versionNoteOf } from './newer-dumps.ts';
 
 /** Does the work in a new session. */

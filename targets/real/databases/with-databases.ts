@@ -3,14 +3,6 @@
 import { asJson } from '../../../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
-import type {
-  ContainerPlan,
-  ContainerSystem,
-  Endpoint,
-  Placement,
-  Roles,
-  ScratchServer,
-} from '../../../harness/systems/container-system.ts';
 import {
   type Database,
   databaseOf,
@@ -19,6 +11,14 @@ import {
   isSqlDatabase,
   urlOf,
 } from '../../../harness/systems/databases.ts';
+import type {
+  ContainerPlan,
+  ContainerSystem,
+  Endpoint,
+  Placement,
+  Roles,
+  ScratchServer,
+} from '../../../harness/systems/server-definition.ts';
 import { checkStandIns, hostOfNode, refusalOperations, roleOfHost } from '../../../harness/systems/stand-ins.ts';
 import { displayList } from '../../../history/display.ts';
 import { mysqlKind } from './mysql/kind.ts';

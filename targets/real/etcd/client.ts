@@ -1,5 +1,5 @@
 /** Code shared by the etcd clients: one gateway per client, and the mapping from errors to outcomes. */
-import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
+import type { ClientSetting, SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { EtcdFailure, Gateway } from './gateway.ts';
 

@@ -13,7 +13,7 @@
  * @see https://github.com/etcd-io/etcd/blob/v3.5.21/server/mvcc/hash.go
  */
 import type { ReplicaDigest } from '../../../checkers/properties/convergence.ts';
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { encode, withGateway } from './gateway.ts';
 import { hashKv } from './hash-kv.ts';
 

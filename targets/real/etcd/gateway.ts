@@ -5,8 +5,8 @@
  * @see https://etcd.io/docs/v3.4/dev-guide/api_grpc_gateway/
  */
 
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import { type HttpAnswer, HttpClient, NoAnswer } from '../../../harness/systems/http-client.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { using } from '../connections.ts';
 
 export const clientPort = 2379;

@@ -6,8 +6,8 @@
  * @see https://protobuf.dev/programming-guides/encoding/
  */
 import { connect, type IncomingHttpHeaders } from 'node:http2';
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import { secureOptions } from '../../../harness/systems/secure-context.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { clientPort } from './gateway.ts';
 import { urlOf } from './tls.ts';
 

@@ -4,7 +4,7 @@
  * @see https://etcd.io/docs/v3.4/op-guide/runtime-configuration/
  */
 
-import type { Endpoint, Placement } from '../../../harness/systems/container-system.ts';
+import type { Endpoint, Placement } from '../../../harness/systems/server-definition.ts';
 import { tryEach } from '../connections.ts';
 import { clientPort, encode, type Gateway, withGateway } from './gateway.ts';
 import { tlsFlags, urlOf } from './tls.ts';

@@ -4,7 +4,7 @@
  * @see https://etcd.io/docs/v3.4/op-guide/maintenance/
  */
 import { withDeadline } from '../../../harness/support/deadline.ts';
-import type { Endpoint, SystemOperation } from '../../../harness/systems/container-system.ts';
+import type { Endpoint, SystemOperation } from '../../../harness/systems/server-definition.ts';
 import { EtcdFailure, withGateway } from './gateway.ts';
 import { fetchStatus } from './status.ts';
 

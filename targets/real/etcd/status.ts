@@ -1,6 +1,6 @@
 /** A member's status, which it reports from its local state even without a quorum. */
 
-import type { Endpoint, MemberStatus } from '../../../harness/systems/container-system.ts';
+import type { Endpoint, MemberStatus } from '../../../harness/systems/server-definition.ts';
 import { getJson } from '../get-json.ts';
 import { clientPort, withGateway } from './gateway.ts';
 

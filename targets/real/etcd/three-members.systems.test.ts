@@ -4,7 +4,7 @@ import { linearizable } from '../../../checkers/linearizable/linearizable.ts';
 import { fencedMutex } from '../../../checkers/models/mutex.ts';
 import { type LockOwnershipVerdict, lockOwnership } from '../../../checkers/properties/lock-ownership.ts';
 import { listAppend } from '../../../checkers/transactional/list-append.ts';
-import type { SystemClient } from '../../../harness/systems/container-system.ts';
+import type { SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { ServiceOp } from '../../../node-contract/service.ts';
 import type { MicroOp } from '../../../node-contract/services/txn.ts';
 import { Gateway } from './gateway.ts';

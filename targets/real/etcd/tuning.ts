@@ -1,6 +1,7 @@
 /** etcd's tuning parameters. Low values make snapshots, batched compactions, and backend commits frequent. */
-import type { Placement } from '../../../harness/systems/container-system.ts';
+
 import { findIn } from '../../../harness/systems/program-dir.ts';
+import type { Placement } from '../../../harness/systems/server-definition.ts';
 import type { TuningParameter } from '../../../node-contract/system.ts';
 import { lacksSetting } from '../known-settings.ts';
 

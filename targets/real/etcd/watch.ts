@@ -4,7 +4,7 @@
  *
  * @see https://etcd.io/docs/v3.4/learning/api/#watch-api
  */
-import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
+import type { ClientSetting, SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import type { ChangeRequest, PollRequest, WatchRequest, WatchResponse } from '../../../node-contract/services/watch.ts';
 import { clientFactory, type OpContext } from './client.ts';

@@ -1,7 +1,7 @@
 /** A connection to one MariaDB server. mysql2 neither reconnects nor retries statements. */
 import type { ConnectionOptions, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
-import { loadMysql } from '../../../harness/sql/mysql-client.ts';
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import { loadMysql } from '../../../application/sql/mysql-client.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import type { SqlConnection } from '../sql/connection.ts';
 
 export const mariadbPort = 3306;

@@ -5,13 +5,13 @@
 
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { programIn } from '../../../harness/systems/program-dir.ts';
 import {
   type ContainerPlan,
   type ImageSource,
   installationOnPath,
   type Placement,
-} from '../../../harness/systems/container-system.ts';
-import { programIn } from '../../../harness/systems/program-dir.ts';
+} from '../../../harness/systems/server-definition.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { mariadbPort } from './connection.ts';
 

@@ -1,6 +1,6 @@
 /** MariaDB with Galera. Every node accepts reads and writes, and transactions are certified at commit. */
 
-import { type Endpoint, recoveryAfter } from '../../../harness/systems/container-system.ts';
+import { type Endpoint, recoveryAfter } from '../../../harness/systems/server-definition.ts';
 import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';
 import { makeDatabase } from '../mysql/database.ts';

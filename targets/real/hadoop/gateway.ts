@@ -2,8 +2,9 @@
  * Clients for systems whose client library runs only on the JVM. The library runs inside a node, behind Gateway.java,
  * so faults affect it too. The Java side decides which errors are definite.
  */
-import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/systems/container-system.ts';
+
 import { HttpClient } from '../../../harness/systems/http-client.ts';
+import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { ServiceOp } from '../../../node-contract/service.ts';
 
 export const gatewayPort = 8000;

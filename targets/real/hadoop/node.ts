@@ -1,5 +1,5 @@
 /** The image and files of a node that runs Hadoop's libraries. */
-import type { ContainerPlan, ImageSource, Member } from '../../../harness/systems/container-system.ts';
+import type { ContainerPlan, ImageSource, Member } from '../../../harness/systems/server-definition.ts';
 import { imageOfJars } from '../java/jars.ts';
 import { configuration, jarsFor, type Program, sourceFilesOf, volume } from './program.ts';
 

@@ -1,5 +1,5 @@
 /** Plans HDFS with two name nodes, a quorum of journal nodes, and automatic failover through ZooKeeper. */
-import type { ContainerPlan, Member, Placement } from '../../../harness/systems/container-system.ts';
+import type { ContainerPlan, Member, Placement } from '../../../harness/systems/server-definition.ts';
 import { nodePlan } from '../hadoop/node.ts';
 import { commandOf, configuration, keyStore, type Program, type Settings, volume } from '../hadoop/program.ts';
 import { dataNodePorts, exitLog, nameNodePort, properties, siteFiles, xml } from '../hadoop/site.ts';

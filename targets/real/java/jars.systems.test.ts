@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { installInstructions, type MachineProgram } from '../../../harness/systems/container-system.ts';
+import { installInstructions, type MachineProgram } from '../../../harness/systems/server-definition.ts';
 import { imageOfJars } from './jars.ts';
 import { jarVersion } from './java.ts';
 

@@ -4,8 +4,8 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import type { ImageSource } from '../../../harness/systems/container-system.ts';
 import { foldersIn, missingFileError } from '../../../harness/systems/program-dir.ts';
+import type { ImageSource } from '../../../harness/systems/server-definition.ts';
 import { javaFiles, javaInstallation } from './java.ts';
 
 interface Jars {

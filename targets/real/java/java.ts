@@ -4,8 +4,8 @@ import { existsSync, realpathSync } from 'node:fs';
 import { machine } from 'node:os';
 import { dirname, join } from 'node:path';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import type { Installation } from '../../../harness/systems/container-system.ts';
 import { findIn } from '../../../harness/systems/program-dir.ts';
+import type { Installation } from '../../../harness/systems/server-definition.ts';
 import { onPath } from '../on-path.ts';
 
 /** Native libraries in jars still link against these, although their contents have moved into libc. */

@@ -3,7 +3,7 @@
  * is not notified, and continues until the brokers fence it.
  */
 import { getOrInsert } from '../../../checkers/group-by.ts';
-import type { ClientSetting } from '../../../harness/systems/container-system.ts';
+import type { ClientSetting } from '../../../harness/systems/server-definition.ts';
 
 /** The time after which another client may take over a log. */
 const tenureMs = 10_000;

@@ -1,7 +1,7 @@
 /** Readiness checks that use only Kafka's protocol. */
 
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import { reachAmong, reachPort } from '../../../harness/systems/reach.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { using } from '../connections.ts';
 import { until } from '../until.ts';
 import { Broker, type Metadata, type Partition } from './broker.ts';

@@ -4,8 +4,8 @@
  */
 import { createHash } from 'node:crypto';
 import { differingDigests, type ReplicaDigest } from '../../../checkers/properties/convergence.ts';
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import { reachPort } from '../../../harness/systems/reach.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { usingUntil } from '../connections.ts';
 import { Broker } from './broker.ts';
 import { clientPort, topicOf } from './client.ts';

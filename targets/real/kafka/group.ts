@@ -1,5 +1,5 @@
 /** The single consumer group of a run. */
-import type { ClientSetting } from '../../../harness/systems/container-system.ts';
+import type { ClientSetting } from '../../../harness/systems/server-definition.ts';
 import { Broker } from './broker.ts';
 import { clientPort } from './client.ts';
 

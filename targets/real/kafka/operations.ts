@@ -3,8 +3,9 @@
  *
  * @see https://kafka.apache.org/documentation/#basic_ops
  */
-import type { SystemOperation } from '../../../harness/systems/container-system.ts';
+
 import { reachPort } from '../../../harness/systems/reach.ts';
+import type { SystemOperation } from '../../../harness/systems/server-definition.ts';
 import { usingUntil } from '../connections.ts';
 import { Broker } from './broker.ts';
 import { clientPort } from './client.ts';

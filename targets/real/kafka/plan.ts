@@ -1,5 +1,5 @@
 /** Starts a Kafka node, with a broker and a controller in one process. */
-import type { ContainerPlan, Placement } from '../../../harness/systems/container-system.ts';
+import type { ContainerPlan, Placement } from '../../../harness/systems/server-definition.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { imageOfJars, jarsIn } from '../java/jars.ts';
 import { jarVersion, javaCommand } from '../java/java.ts';

@@ -8,8 +8,8 @@ import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import type { ISocketFactoryArgs, Kafka, Producer, Transaction } from 'kafkajs';
-import type { ClientSetting } from '../../../harness/systems/container-system.ts';
 import { importPeer } from '../../../harness/systems/peer-packages.ts';
+import type { ClientSetting } from '../../../harness/systems/server-definition.ts';
 import { clientPort } from './client.ts';
 import { group } from './group.ts';
 

@@ -5,7 +5,7 @@
  */
 import type { Transaction } from 'kafkajs';
 import { SpecError } from '../../../harness/spec/spec.ts';
-import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
+import type { ClientSetting, SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { Json } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { assignmentsOf } from './assignments.ts';

@@ -1,6 +1,6 @@
 /** Kafka in KRaft mode. Each node is both a broker and a controller. */
 
-import { recoveryAfter } from '../../../harness/systems/container-system.ts';
+import { recoveryAfter } from '../../../harness/systems/server-definition.ts';
 import { defineServer } from '../define-server.ts';
 import { clientPort, openLog } from './client.ts';
 import { acks, isolationLevel } from './client-options.ts';

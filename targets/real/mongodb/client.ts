@@ -5,7 +5,7 @@
 
 import type { ClientSession, MongoError, ReadConcernLevel } from 'mongodb';
 import { SpecError } from '../../../harness/spec/spec.ts';
-import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
+import type { ClientSetting, SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { connectionPair } from '../connections.ts';
 import { isReadOnly } from '../ops.ts';

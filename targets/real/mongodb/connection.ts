@@ -1,9 +1,9 @@
 /** Connections to one member of a replica set. The driver is configured to retry nothing except commits. */
 
 import type { Document, MongoClient } from 'mongodb';
-import type { ClientSetting, Endpoint } from '../../../harness/systems/container-system.ts';
 import { importPeer } from '../../../harness/systems/peer-packages.ts';
 import { secureOptions } from '../../../harness/systems/secure-context.ts';
+import type { ClientSetting, Endpoint } from '../../../harness/systems/server-definition.ts';
 import { ownNodeFirst, tryEach } from '../connections.ts';
 
 export const mongodPort = 27017;

@@ -7,7 +7,7 @@ import {
   installationOnPath,
   type Placement,
   recoveryAfter,
-} from '../../../harness/systems/container-system.ts';
+} from '../../../harness/systems/server-definition.ts';
 import { defineServer } from '../define-server.ts';
 import { initialBalances } from '../ops.ts';
 import { until } from '../until.ts';

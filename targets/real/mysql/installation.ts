@@ -2,8 +2,8 @@
 
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
-import { type ImageSource, installationOnPath } from '../../../harness/systems/container-system.ts';
 import { missingFileError, programIn } from '../../../harness/systems/program-dir.ts';
+import { type ImageSource, installationOnPath } from '../../../harness/systems/server-definition.ts';
 
 const official = 'mysql:8.4';
 

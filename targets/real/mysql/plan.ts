@@ -1,7 +1,7 @@
 /** Starts a MySQL node. The first start creates an empty database. */
 import { dirname } from 'node:path';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import type { ContainerPlan, Placement } from '../../../harness/systems/container-system.ts';
+import type { ContainerPlan, Placement } from '../../../harness/systems/server-definition.ts';
 import { flagsOf } from '../sql/flags.ts';
 import { imageOf, serverIn } from './installation.ts';
 

@@ -1,6 +1,6 @@
 /** MySQL without failover. The first node is the source, and the others replicate its binary log. */
 
-import { defaultDataFolder, type Endpoint } from '../../../harness/systems/container-system.ts';
+import { defaultDataFolder, type Endpoint } from '../../../harness/systems/server-definition.ts';
 import { tlsFilesBeside } from '../../../harness/systems/tls.ts';
 import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';

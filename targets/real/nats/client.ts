@@ -2,8 +2,8 @@
 
 import type { JetStreamClient } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
-import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/systems/container-system.ts';
 import { importPeer } from '../../../harness/systems/peer-packages.ts';
+import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { reconnectingClient } from '../connections.ts';
 import { padded } from '../padding.ts';

@@ -1,6 +1,6 @@
 /** The size of each replica and the timestamp of its last message. NATS reports no checksum of a replica's contents. */
 import type { ReplicaDigest } from '../../../checkers/properties/convergence.ts';
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { resampled } from '../resampled.ts';
 import { streamOf } from './monitoring.ts';
 

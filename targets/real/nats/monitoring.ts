@@ -1,5 +1,5 @@
 /** A server's view of the stream, from its monitoring port. */
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { getJson } from '../get-json.ts';
 import { streamName } from './client.ts';
 

@@ -4,7 +4,7 @@
  * @see https://docs.nats.io/running-a-nats-service/configuration/clustering/jetstream_clustering/administration
  */
 import type { NatsConnection } from '@nats-io/transport-node';
-import type { SystemOperation } from '../../../harness/systems/container-system.ts';
+import type { SystemOperation } from '../../../harness/systems/server-definition.ts';
 import { usingUntil } from '../connections.ts';
 import { request } from './api.ts';
 import { connect, load, streamName, systemUser } from './client.ts';

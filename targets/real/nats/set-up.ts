@@ -1,6 +1,6 @@
 /** Adapts the one stream to the service of a run, so that roles, digests, and operations always refer to the tested data. */
 import type { NatsConnection } from '@nats-io/transport-node';
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import type { ServiceName } from '../../../node-contract/service.ts';
 import { usingUntil } from '../connections.ts';
 import type { Options } from '../guarantees.ts';

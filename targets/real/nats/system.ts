@@ -1,13 +1,13 @@
 /** NATS JetStream: one stream with a replica on each node. */
 
+import { findIn } from '../../../harness/systems/program-dir.ts';
 import {
   type ContainerPlan,
   type Endpoint,
   installationOnPath,
   type Placement,
   recoveryAfter,
-} from '../../../harness/systems/container-system.ts';
-import { findIn } from '../../../harness/systems/program-dir.ts';
+} from '../../../harness/systems/server-definition.ts';
 import type { Guarantee, TargetOption } from '../../../node-contract/system.ts';
 import { defineServer } from '../define-server.ts';
 import { getJson } from '../get-json.ts';

@@ -4,7 +4,7 @@
  * @see https://patroni.readthedocs.io/en/latest/rest_api.html
  */
 
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { getJson } from '../get-json.ts';
 
 export const apiPort = 8008;

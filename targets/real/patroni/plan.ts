@@ -1,7 +1,7 @@
 /** Plans a node with an etcd member and Patroni, which manages the node's PostgreSQL. */
 
-import type { ContainerPlan, ImageSource, Placement } from '../../../harness/systems/container-system.ts';
 import { findIn, rootOf } from '../../../harness/systems/program-dir.ts';
+import type { ContainerPlan, ImageSource, Placement } from '../../../harness/systems/server-definition.ts';
 import { memberFlags } from '../etcd/members.ts';
 import { postgresPort } from '../postgres/connection.ts';
 import {

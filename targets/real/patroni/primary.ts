@@ -5,7 +5,7 @@
  * @see https://www.postgresql.org/docs/15/libpq-connect.html
  */
 
-import type { ClientSetting } from '../../../harness/systems/container-system.ts';
+import type { ClientSetting } from '../../../harness/systems/server-definition.ts';
 import { ownNodeFirst, tryEach } from '../connections.ts';
 import { connect, postgresPort } from '../postgres/connection.ts';
 import type { SqlConnection } from '../sql/connection.ts';

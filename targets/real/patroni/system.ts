@@ -2,7 +2,7 @@
  * PostgreSQL replicated under Patroni. Each node also runs a member of the etcd cluster that holds the leader lease.
  */
 
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';
 import { isolationOption, isRolledBack, postgresPort } from '../postgres/connection.ts';

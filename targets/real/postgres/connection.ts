@@ -1,8 +1,8 @@
 /** A connection to one PostgreSQL server. pg neither reconnects nor retries statements. */
 
 import type { ClientConfig } from 'pg';
-import { loadPg } from '../../../harness/sql/postgres-client.ts';
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import { loadPg } from '../../../application/sql/postgres-client.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import type { TargetOption } from '../../../node-contract/system.ts';
 import type { SqlConnection } from '../sql/connection.ts';
 

@@ -3,13 +3,13 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
+import { programIn } from '../../../harness/systems/program-dir.ts';
 import {
   type ContainerPlan,
   type ImageSource,
   installationOnPath,
   type MachineProgram,
-} from '../../../harness/systems/container-system.ts';
-import { programIn } from '../../../harness/systems/program-dir.ts';
+} from '../../../harness/systems/server-definition.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { lacksSetting } from '../known-settings.ts';
 import { onPath } from '../on-path.ts';

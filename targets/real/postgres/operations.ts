@@ -5,8 +5,9 @@
  * @see https://www.postgresql.org/docs/15/maintenance.html
  * @see https://www.postgresql.org/docs/15/amcheck.html
  */
-import type { SystemOperation } from '../../../harness/systems/container-system.ts';
+
 import { IntegrityViolation } from '../../../harness/systems/integrity-violation.ts';
+import type { SystemOperation } from '../../../harness/systems/server-definition.ts';
 import { usingUntil } from '../connections.ts';
 import type { Query } from '../sql/client.ts';
 import { connect } from './connection.ts';

@@ -1,6 +1,6 @@
 /** A single PostgreSQL server, without replicas or failover. */
 
-import type { ContainerPlan, Endpoint, Placement } from '../../../harness/systems/container-system.ts';
+import type { ContainerPlan, Endpoint, Placement } from '../../../harness/systems/server-definition.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
 import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';

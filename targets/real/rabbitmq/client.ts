@@ -7,8 +7,8 @@
 
 import type { ConfirmChannel } from 'amqplib';
 import { SpecError } from '../../../harness/spec/spec.ts';
-import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
 import { importPeer } from '../../../harness/systems/peer-packages.ts';
+import type { ClientSetting, SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 
 export const amqpPort = 5672;

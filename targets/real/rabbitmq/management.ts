@@ -3,8 +3,9 @@
  *
  * @see https://www.rabbitmq.com/docs/management#http-api
  */
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
+
 import { HttpClient } from '../../../harness/systems/http-client.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 
 export const managementPort = 15672;
 

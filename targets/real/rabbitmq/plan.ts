@@ -1,8 +1,8 @@
 /** Starts a RabbitMQ node. */
 
 import { existsSync } from 'node:fs';
-import type { ContainerPlan, ImageSource, Placement } from '../../../harness/systems/container-system.ts';
 import { rootOf } from '../../../harness/systems/program-dir.ts';
+import type { ContainerPlan, ImageSource, Placement } from '../../../harness/systems/server-definition.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { amqpPort } from './client.ts';
 import { managementPort } from './management.ts';

@@ -1,6 +1,6 @@
 /** RabbitMQ: a cluster with one quorum queue or one mirrored classic queue. */
 
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
 import { defineServer } from '../define-server.ts';
 import { durable, guaranteeing, type Options, withoutFaults } from '../guarantees.ts';

@@ -3,7 +3,7 @@
  * verifies its role, and uses it until it returns an error or the connection closes.
  */
 
-import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
+import type { ClientSetting, SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { failed, ownNodeFirst, reconnectingClient, tryEach } from '../connections.ts';
 import { isReadOnly } from '../ops.ts';

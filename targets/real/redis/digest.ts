@@ -5,8 +5,8 @@
  * @see https://redis.io/docs/latest/operate/oss_and_stack/management/replication/
  */
 import type { ReplicaDigest } from '../../../checkers/properties/convergence.ts';
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import { reachPort } from '../../../harness/systems/reach.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { hasRedis, redisPort } from './client.ts';
 import { runAtomically, withConnection } from './connection.ts';
 

@@ -4,8 +4,9 @@
  *
  * @see https://redis.io/docs/latest/operate/oss_and_stack/management/persistence/
  */
-import type { SystemOperation } from '../../../harness/systems/container-system.ts';
+
 import { reachPort } from '../../../harness/systems/reach.ts';
+import type { SystemOperation } from '../../../harness/systems/server-definition.ts';
 import { hasRedis, redisPort } from './client.ts';
 import { withConnection } from './connection.ts';
 

@@ -1,5 +1,6 @@
 /** Redis with Sentinel. Each node runs both, unless the Sentinels have separate nodes. */
 
+import { reachPort } from '../../../harness/systems/reach.ts';
 import {
   type ContainerPlan,
   type ContainerSystem,
@@ -7,8 +8,7 @@ import {
   installationOnPath,
   type Placement,
   recoveryAfter,
-} from '../../../harness/systems/container-system.ts';
-import { reachPort } from '../../../harness/systems/reach.ts';
+} from '../../../harness/systems/server-definition.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { defineServer } from '../define-server.ts';
 import { durable, guaranteeing, type Terms, withoutCrashes } from '../guarantees.ts';

@@ -4,8 +4,8 @@
  * @see https://docs.redpanda.com/docs/platform/deployment/custom-deployment/ for .bootstrap.yaml
  */
 
-import type { ContainerPlan, Placement } from '../../../harness/systems/container-system.ts';
 import { imageOrServer } from '../../../harness/systems/program-dir.ts';
+import type { ContainerPlan, Placement } from '../../../harness/systems/server-definition.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { clientPort } from '../kafka/client.ts';
 

@@ -1,6 +1,6 @@
 /** Redpanda, with the Kafka clients. Untested: written from the documentation and never run. */
 
-import type { ClientSetting } from '../../../harness/systems/container-system.ts';
+import type { ClientSetting } from '../../../harness/systems/server-definition.ts';
 import { defineServer } from '../define-server.ts';
 import { durable, type Options, withoutCrashes } from '../guarantees.ts';
 import { clientPort, openLog } from '../kafka/client.ts';

@@ -3,7 +3,7 @@
  * output.
  */
 import { dirname } from 'node:path';
-import type { ContainerPlan, Placement } from '../../../harness/systems/container-system.ts';
+import type { ContainerPlan, Placement } from '../../../harness/systems/server-definition.ts';
 import { nodePlan } from '../hadoop/node.ts';
 import {
   commandOf,

@@ -1,6 +1,6 @@
 /** Spark: a standalone cluster whose jobs commit their output to HDFS. */
 
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
 import { defineServer } from '../define-server.ts';
 import { durable, type Options, type Terms, withoutFaults } from '../guarantees.ts';

@@ -1,6 +1,6 @@
 /** The interface between the SQL clients and a database driver. */
 
-import type { ClientSetting } from '../../../harness/systems/container-system.ts';
+import type { ClientSetting } from '../../../harness/systems/server-definition.ts';
 import { using } from '../connections.ts';
 
 /** A statement's result. `count` is the number of matched rows, including those that an update left unchanged. */

@@ -3,7 +3,7 @@
  * does not convert those.
  */
 
-import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
+import type { ContainerSystem } from '../../../harness/systems/server-definition.ts';
 import type { Transfer } from '../../../node-contract/services/bank.ts';
 import { preconditionFailed } from '../ops.ts';
 import { clientFactory, type ExecuteOp, type Query } from './client.ts';

@@ -1,5 +1,5 @@
 /** A connection to one TiDB server, over the MySQL protocol. */
-import type { ClientSetting, Endpoint } from '../../../harness/systems/container-system.ts';
+import type { ClientSetting, Endpoint } from '../../../harness/systems/server-definition.ts';
 import { connect as connectMysql, database } from '../galera/connection.ts';
 import type { SqlConnection } from '../sql/connection.ts';
 import { ports } from './plan.ts';

@@ -1,7 +1,7 @@
 /** Starts TiDB's three kinds of nodes. Each has an official image whose entrypoint is the server. */
 
-import type { ContainerPlan, Placement } from '../../../harness/systems/container-system.ts';
 import { imageOrServer } from '../../../harness/systems/program-dir.ts';
+import type { ContainerPlan, Placement } from '../../../harness/systems/server-definition.ts';
 import { flagsOf } from '../sql/flags.ts';
 
 /** The service port of each role. */

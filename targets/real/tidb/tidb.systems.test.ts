@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { mainPortOf } from '../../../harness/systems/container-system.ts';
+import { mainPortOf } from '../../../harness/systems/server-definition.ts';
 import { isLimit, planned } from '../sql/testing/plans.ts';
 import { isRolledBack } from './connection.ts';
 import { tidb } from './system.ts';

@@ -2,7 +2,7 @@
  * YugabyteDB through YSQL, with reads and writes on every node. Untested: written from the documentation and never run.
  */
 
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
 import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';

@@ -2,8 +2,8 @@
  * Code shared by the ZooKeeper clients: a session with the client's own node, and the mapping from errors to outcomes.
  */
 
-import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/systems/container-system.ts';
 import { type Reachable, reachPort } from '../../../harness/systems/reach.ts';
+import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { failed, reconnectingClient } from '../connections.ts';
 import { isRefused, Refused, Session } from './session.ts';

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { ReplicaDigest } from '../../../checkers/properties/convergence.ts';
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { resampled } from '../resampled.ts';
 import { areSettled, runCommand, type ServerStatus, statusesOf } from './status.ts';
 

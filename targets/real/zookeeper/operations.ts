@@ -5,7 +5,7 @@
  * @see https://zookeeper.apache.org/doc/r3.8.0/zookeeperReconfig.html
  */
 import { randomInt } from 'node:crypto';
-import type { Endpoint, SystemOperation } from '../../../harness/systems/container-system.ts';
+import type { Endpoint, SystemOperation } from '../../../harness/systems/server-definition.ts';
 import { usingUntil } from '../connections.ts';
 import { addressOf } from './client.ts';
 import { isRefused, Session } from './session.ts';

@@ -5,7 +5,7 @@
  */
 import { addAbortSignal } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { openSocket } from '../framed/socket.ts';
 import { addressOf } from './client.ts';
 

@@ -6,7 +6,7 @@ import {
   type ImageSource,
   type Placement,
   recoveryAfter,
-} from '../../../harness/systems/container-system.ts';
+} from '../../../harness/systems/server-definition.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import type { ServiceName } from '../../../node-contract/service.ts';
 import type { Guarantee, TuningParameter } from '../../../node-contract/system.ts';

@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { createRegistry } from '../../../engine/registry.ts';
 import { unrecorded } from '../../../harness/run/memory-journal.ts';
+import { resolveTest } from '../../../harness/run/resolved-test.ts';
 import { runTest } from '../../../harness/run/run.ts';
-import { resolveTest } from '../../../harness/spec/resolved-test.ts';
 import { defaultSpec } from '../../../harness/spec/spec.ts';
 import { simRuntime } from '../../../runtime/sim/timed/runtime.ts';
 import { bugs } from './bugs.ts';

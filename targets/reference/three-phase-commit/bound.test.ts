@@ -6,7 +6,7 @@ import { seeds } from '../../../dev/testing/cases.ts';
 import { createRegistry } from '../../../engine/registry.ts';
 import type { NodeChange } from '../../../harness/run/interfaces.ts';
 import { Interpreter } from '../../../harness/run/interpreter.ts';
-import { resolveTest } from '../../../harness/spec/resolved-test.ts';
+import { resolveTest } from '../../../harness/run/resolved-test.ts';
 import { defaultSpec, type TestSpec } from '../../../harness/spec/spec.ts';
 import { indexTargets } from '../../../harness/systems/target-kind.ts';
 import type { Description } from '../../../node-contract/node.ts';

@@ -7,7 +7,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type DiskModel, diskModelOf, isSupervised } from '../../../../harness/options/spec-options.ts';
-import type { Test } from '../../../../harness/spec/resolved-test.ts';
+import type { Test } from '../../../../harness/run/resolved-test.ts';
 import { type ProgramSpec, SpecError } from '../../../../harness/spec/spec.ts';
 import { randomStream } from '../../../../harness/support/random.ts';
 import { needsDiskModel } from '../../../disk/node-disk.ts';

@@ -4,7 +4,7 @@
  */
 
 import { type SpecOptions, specOptions } from '../../../../harness/options/spec-options.ts';
-import { type RunCost, sourceFileCost } from '../../../../harness/run/boot-plan.ts';
+import { type RunCost, sourceFileCost } from '../../../../harness/results/boot-plan.ts';
 import type { Completion } from '../../../../harness/run/interfaces.ts';
 import { isFaultOp } from '../../../../harness/spec/fault.ts';
 import type { TestSpec } from '../../../../harness/spec/spec.ts';

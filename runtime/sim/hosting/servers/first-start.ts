@@ -1,6 +1,6 @@
 /** Runs the first start of a database's container, in which its entry script creates the data, and stops it cleanly. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
+import type { ContainerPlan } from '../../../../harness/systems/server-definition.ts';
 import { initializeTimeoutMs } from '../../../servers/initial-data.ts';
 import { withTimeout } from '../../../with-timeout.ts';
 import type { NativeDisk } from '../../linux/files/disk.ts';

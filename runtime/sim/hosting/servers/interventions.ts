@@ -4,11 +4,11 @@
  * Fault model: a statement or its response is delayed, a fault is left out, or a crash happens at another statement.
  */
 
-import type { Exclusion, FewerFaults, Intervention, Section } from '../../../../harness/causes/intervention.ts';
+import { type Access, AccessReader } from '../../../../application/statements/access.ts';
 import type { ProgramStep } from '../../../../harness/recording/program-steps.ts';
 import type { Completion } from '../../../../harness/run/interfaces.ts';
 import { isFaultOp } from '../../../../harness/spec/fault.ts';
-import { type Access, AccessReader } from '../../../../harness/statements/access.ts';
+import type { Exclusion, FewerFaults, Intervention, Section } from '../../../../harness/spec/intervention.ts';
 import type { Op } from '../../../../history/op.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import { beginsFault } from '../../../../node-contract/fault.ts';

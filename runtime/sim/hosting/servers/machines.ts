@@ -2,11 +2,11 @@
 
 import { basename } from 'node:path';
 import { diskModelOf, isSupervised, specOptions } from '../../../../harness/options/spec-options.ts';
+import type { Test } from '../../../../harness/run/resolved-test.ts';
 import { isClusterMember } from '../../../../harness/run/start-up.ts';
-import type { Test } from '../../../../harness/spec/resolved-test.ts';
-import { type ContainerPlan, type ContainerSystem, mainPortOf } from '../../../../harness/systems/container-system.ts';
 import { databaseOfNode, descriptorOfKind } from '../../../../harness/systems/databases.ts';
 import { hasDistinctPorts, sharesLocalhost } from '../../../../harness/systems/localhost.ts';
+import { type ContainerPlan, type ContainerSystem, mainPortOf } from '../../../../harness/systems/server-definition.ts';
 import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
 import { withAdapters } from '../../../../races/harvest/adapter-files.ts';
 import { followSuite, suiteHostsOf } from '../../../../races/harvest/server/harvest-network.ts';

@@ -1,7 +1,7 @@
 /** Explains the two usual reasons why a server does not work in the simulator: a wrong port, and a missing database. */
 
-import type { ContainerSystem } from '../../../../harness/systems/container-system.ts';
 import { allDescriptors, anyTitleOf, databasePorts } from '../../../../harness/systems/databases.ts';
+import type { ContainerSystem } from '../../../../harness/systems/server-definition.ts';
 import type { BoundAddress } from '../../../../races/model/harvest/suite-server.ts';
 import type { ListeningPort } from '../../../servers/wrong-ports.ts';
 import type { Machine } from '../../machine/incarnation.ts';

@@ -1,5 +1,6 @@
 /** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
 
+import { readAudit } from '../../../../application/sql/audit-file.ts';
 import {
   HarvestNotStarted,
   NodeNotReady,
@@ -10,11 +11,10 @@ import { describeUnmodelled } from '../../../../harness/results/unmodelled.ts';
 import type { Completion, Execution, Session, StartFailure } from '../../../../harness/run/interfaces.ts';
 import { driveRealTime } from '../../../../harness/run/real-time-driver.ts';
 import { startFailureOf } from '../../../../harness/run/start-up.ts';
-import { readAudit } from '../../../../harness/scenarios/audit-file.ts';
 import { FaultPeriod } from '../../../../harness/scenarios/fault-period.ts';
 import { SpecError } from '../../../../harness/spec/spec.ts';
-import { type ContainerSystem, mainPortOf } from '../../../../harness/systems/container-system.ts';
 import { databaseOfNode } from '../../../../harness/systems/databases.ts';
+import { type ContainerSystem, mainPortOf } from '../../../../harness/systems/server-definition.ts';
 import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
 import type { Op } from '../../../../history/op.ts';
 import { failedStartOf } from '../../../../races/harvest/server/harvest-network.ts';

@@ -1,9 +1,9 @@
 /** Runs the program of a plan on a simulated machine, across its incarnations. */
 
 import { constants } from 'node:os';
-import { PostgresLogMask } from '../../../../harness/secrets/sql-secrets.ts';
+import { PostgresLogMask } from '../../../../application/credentials/sql-secrets.ts';
 import type { DamagedFile, FileDamage } from '../../../../harness/spec/fault.ts';
-import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
+import type { ContainerPlan } from '../../../../harness/systems/server-definition.ts';
 import type { CommandEnding, RunningCommand } from '../../../compose/command-runner.ts';
 import { LineSplitter } from '../../../host/wire.ts';
 import { serverOf } from '../../../installed.ts';

@@ -1,5 +1,6 @@
 /** Observes the visits of programs to their I/O sites, for the search and for `io:` triggers. It must not change the run. */
 
+import { controlsOf, type TransactionControl } from '../../../../application/statements/transaction-control.ts';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import {
   type CallerTimeout,
@@ -13,7 +14,6 @@ import { isStackFrame, logKindOf } from '../../../../harness/recording/log-kinds
 import type { ProgramStep } from '../../../../harness/recording/program-steps.ts';
 import { type SiteNames, siteNamesOf } from '../../../../harness/recording/site-names.ts';
 import { maskSecrets } from '../../../../harness/secrets/secrets.ts';
-import { controlsOf, type TransactionControl } from '../../../../harness/statements/transaction-control.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { Incarnation } from '../../machine/incarnation.ts';
 import { pendingTimeoutsOf } from '../../nodejs/private/timers.ts';

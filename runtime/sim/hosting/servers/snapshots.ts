@@ -7,8 +7,8 @@
 import { createHash } from 'node:crypto';
 import type { Announce } from '../../../../harness/run/interfaces.ts';
 import type { Ownership } from '../../../../harness/systems/container-settings.ts';
-import type { ContainerPlan, ScratchServer } from '../../../../harness/systems/container-system.ts';
 import { databasePorts, type PreparedData } from '../../../../harness/systems/databases.ts';
+import type { ContainerPlan, ScratchServer } from '../../../../harness/systems/server-definition.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import manifest from '../../../../package.json' with { type: 'json' };
 import { statOf, type TreeEntry } from '../../../disk/file-tree.ts';

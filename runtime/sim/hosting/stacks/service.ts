@@ -1,6 +1,6 @@
 /** One container of a simulated stack, with the state that the start of the others depends on. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LogTail, quoteLog } from '../../../../harness/diagnostics/log-tail.ts';
+import { LogTail, quoteLog } from '../../../../harness/results/log-tail.ts';
 import type { Observer } from '../../../cluster/observer.ts';
 import { healthCheckOf } from '../../../compose/health-check.ts';
 import { restartLimitOf, restartsAfter } from '../../../compose/project.ts';

@@ -1,7 +1,7 @@
 /** Hosts the services of a Compose stack on simulated machines. */
 
-import type { Test } from '../../../../harness/spec/resolved-test.ts';
-import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
+import type { Test } from '../../../../harness/run/resolved-test.ts';
+import type { ContainerPlan } from '../../../../harness/systems/server-definition.ts';
 import type { Observer } from '../../../cluster/observer.ts';
 import { attachmentsOf, hostNamesOf } from '../../../compose/networks.ts';
 import { describeVoidstar, SdkOutput, voidstarPath } from '../../../compose/sdk-output.ts';

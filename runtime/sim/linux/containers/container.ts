@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 import { SpecError } from '../../../../harness/spec/spec.ts';
 import type { ContainerSettings } from '../../../../harness/systems/container-settings.ts';
-import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
+import type { ContainerPlan } from '../../../../harness/systems/server-definition.ts';
 import { storeEntriesOf } from '../../../disk/store-entries.ts';
 import { nameServer } from '../../machine/network/name-server.ts';
 import { readFileSync, symlinkSync } from '../checkpoint/taped-files.ts';

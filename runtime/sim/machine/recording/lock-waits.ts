@@ -1,7 +1,7 @@
 /** Notes which statements wait for a lock. It only looks, because asking the server would change the run. */
 
+import { controlsOf } from '../../../../application/statements/transaction-control.ts';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
-import { controlsOf } from '../../../../harness/statements/transaction-control.ts';
 import type { SqlProtocol } from '../../../../harness/systems/database-protocol.ts';
 import { isSqlProtocol } from '../../../../harness/systems/databases.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';

@@ -1,8 +1,8 @@
 /** Joins the lines of one entry in a program's log, and keeps the application's frames of its traceback. */
 
 import { stripVTControlCharacters } from 'node:util';
-import type { CallingFrame } from '../../../../harness/causes/application-trace.ts';
-import { framesMax } from '../../../../harness/causes/calling-frames.ts';
+import { framesMax } from '../../../../application/causes/calling-frames.ts';
+import type { CallingFrame } from '../../../../harness/explanations/application-trace.ts';
 
 /** Each matches one line of a traceback. */
 const frameFormats = {

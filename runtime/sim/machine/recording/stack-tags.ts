@@ -5,11 +5,11 @@
  */
 
 import { relative } from 'node:path';
+import { frameAt, framesMax, isDataAccessFile, stackTag } from '../../../../application/causes/calling-frames.ts';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
-import type { CallingFrame } from '../../../../harness/causes/application-trace.ts';
-import { frameAt, framesMax, isDataAccessFile, stackTag } from '../../../../harness/causes/calling-frames.ts';
+import type { CallingFrame } from '../../../../harness/explanations/application-trace.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
-import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
+import type { ContainerPlan } from '../../../../harness/systems/server-definition.ts';
 import type { Machine } from '../incarnation.ts';
 import { sourceMapOf } from '../source-maps.ts';
 

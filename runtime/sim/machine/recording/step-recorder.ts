@@ -1,8 +1,8 @@
 /** Records what programs do, for the trace of a finding and for faults at I/O sites. It must not change the run. */
 
+import { framesFromTags, sourceOf } from '../../../../application/causes/calling-frames.ts';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
-import type { CallingFrame } from '../../../../harness/causes/application-trace.ts';
-import { framesFromTags, sourceOf } from '../../../../harness/causes/calling-frames.ts';
+import type { CallingFrame } from '../../../../harness/explanations/application-trace.ts';
 import type { ProgramStep } from '../../../../harness/recording/program-steps.ts';
 import { assertionPrefix } from '../../../../harness/results/assertions.ts';
 import { type HeldRequest, scenarioSender } from '../../../../harness/scenarios/hold.ts';

@@ -4,7 +4,7 @@ import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { SetUpFailed } from '../../../../harness/diagnostics/failures.ts';
 import { maskSecrets } from '../../../../harness/secrets/secrets.ts';
 import { SpecError } from '../../../../harness/spec/spec.ts';
-import type { Endpoint } from '../../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../../harness/systems/server-definition.ts';
 import { displayText, truncate } from '../../../../history/display.ts';
 import { type DataArguments, type DataKey, dataRequest } from '../data-requests.ts';
 import { type Fields, fieldsOf } from '../replies/fields.ts';

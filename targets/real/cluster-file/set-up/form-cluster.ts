@@ -1,5 +1,5 @@
 /** Sends the requests that turn started nodes into a cluster. */
-import type { Endpoint } from '../../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../../harness/systems/server-definition.ts';
 import { database as mysqlDatabase } from '../../galera/connection.ts';
 import { describeReply } from '../replies/reply-reader.ts';
 import type { Request } from '../requests.ts';

@@ -1,5 +1,5 @@
 /** Passes a few elements through the queue before any fault, learns the replies, and leaves the queue empty. */
-import type { Endpoint } from '../../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../../harness/systems/server-definition.ts';
 import type { ReplyReader } from '../replies/reply-reader.ts';
 import { type Exchange, type Exchanges, pollUntil, succeeded, wasAnswered } from './exchanges.ts';
 

@@ -3,7 +3,7 @@
  * certain: a write has succeeded if a read returns its value.
  */
 import type { SetUpFailed } from '../../../../harness/diagnostics/failures.ts';
-import type { Endpoint } from '../../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../../harness/systems/server-definition.ts';
 import { control } from '../data-client.ts';
 import type { Meaning, ReplyReader } from '../replies/reply-reader.ts';
 import { type Exchange, type Exchanges, pollUntil, succeeded, wasAnswered } from './exchanges.ts';

@@ -2,8 +2,8 @@
 import type { ClientHttp2Session } from 'node:http2';
 import { SpecError } from '../../../../harness/spec/spec.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
-import type { Endpoint } from '../../../../harness/systems/container-system.ts';
 import { packageLoader } from '../../../../harness/systems/peer-packages.ts';
+import type { Endpoint } from '../../../../harness/systems/server-definition.ts';
 import { openSocket } from '../../framed/socket.ts';
 import { fill, forJson, type Scope } from '../placeholders.ts';
 import { callGrpc, grpcCodes } from './grpc-call.ts';

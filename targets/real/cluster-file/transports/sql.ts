@@ -1,5 +1,5 @@
 /** Statements over the protocols of PostgreSQL and MySQL. */
-import type { Endpoint } from '../../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../../harness/systems/server-definition.ts';
 import { connect as connectMysql, database as mysqlDatabase } from '../../galera/connection.ts';
 import { connect as connectPostgres } from '../../postgres/connection.ts';
 import type { SqlConnection } from '../../sql/connection.ts';

@@ -1,7 +1,8 @@
 /** The interface between request lines and a protocol. No transport retries a request or follows a redirect. */
-import type { Endpoint } from '../../../../harness/systems/container-system.ts';
+
 import { NoAnswer } from '../../../../harness/systems/http-client.ts';
 import { parseAddress, type Reachable } from '../../../../harness/systems/reach.ts';
+import type { Endpoint } from '../../../../harness/systems/server-definition.ts';
 import type { Scope } from '../placeholders.ts';
 
 export interface Reply {

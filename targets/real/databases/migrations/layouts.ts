@@ -1,8 +1,8 @@
 /** Recognizes the tool that a folder of migrations belongs to, and lists the files that it would apply. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
+import { readSqlFile } from '../../../../application/sql/sql-statements.ts';
 import { SpecError } from '../../../../harness/spec/spec.ts';
-import { readSqlFile } from '../../../../harness/sql/sql-statements.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import type { PostgresDatabase } from '../../../../harness/systems/databases.ts';
 import { filesAt, paddedNumbers, sortedBy } from '../files.ts';

@@ -1,5 +1,5 @@
 /** Selects the statements of a file that its migration tool would run. */
-import { readSqlFile, type SqlStatement, statementsOf } from '../../../../harness/sql/sql-statements.ts';
+import { readSqlFile, type SqlStatement, statementsOf } from '../../../../application/sql/sql-statements.ts';
 import { refusal } from './layout.ts';
 import type { SchemaFile } from './layouts.ts';
 

@@ -2,8 +2,8 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
 import { shellWord } from '../../../../harness/diagnostics/shell-word.ts';
-import { type ImageSource, installationOnPath } from '../../../../harness/systems/container-system.ts';
 import type { MysqlDatabase } from '../../../../harness/systems/databases.ts';
+import { type ImageSource, installationOnPath } from '../../../../harness/systems/server-definition.ts';
 import { findServer, imageOf as mysqlImageOf } from '../../mysql/installation.ts';
 import { serverIn } from '../installations.ts';
 

@@ -1,8 +1,13 @@
 /** MySQL or MariaDB as one of a target's `databases`. */
+
+import { usingMysql } from '../../../../application/sql/mysql-client.ts';
 import { shellWord } from '../../../../harness/diagnostics/shell-word.ts';
-import { usingMysql } from '../../../../harness/sql/mysql-client.ts';
-import { type ContainerPlan, defaultDataFolder, type Placement } from '../../../../harness/systems/container-system.ts';
 import { databasePorts, type MysqlDatabase, unprivilegedUser, urlOf } from '../../../../harness/systems/databases.ts';
+import {
+  type ContainerPlan,
+  defaultDataFolder,
+  type Placement,
+} from '../../../../harness/systems/server-definition.ts';
 import { flagsOf } from '../../sql/flags.ts';
 import { preparationFields, preparationOf, type ScratchDatabase } from '../preparation.ts';
 import type { DatabaseKind } from '../with-databases.ts';

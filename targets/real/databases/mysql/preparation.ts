@@ -1,10 +1,11 @@
 /** Gives a new MySQL or MariaDB server its password, database, schema, and migrations. */
+
+import { type MysqlClient, mysqlErrorNumberOf, usingMysql } from '../../../../application/sql/mysql-client.ts';
+import { mysqlStatementsOf } from '../../../../application/sql/mysql-statements.ts';
+import { quotedName, userSchemas } from '../../../../application/sql/mysql-syntax.ts';
+import type { SqlStatement } from '../../../../application/sql/sql-statements.ts';
 import { groupBy } from '../../../../checkers/group-by.ts';
 import { SpecError } from '../../../../harness/spec/spec.ts';
-import { type MysqlClient, mysqlErrorNumberOf, usingMysql } from '../../../../harness/sql/mysql-client.ts';
-import { mysqlStatementsOf } from '../../../../harness/sql/mysql-statements.ts';
-import { quotedName, userSchemas } from '../../../../harness/sql/mysql-syntax.ts';
-import type { SqlStatement } from '../../../../harness/sql/sql-statements.ts';
 import type { MysqlDatabase, PreparedData } from '../../../../harness/systems/databases.ts';
 import { displayList } from '../../../../history/display.ts';
 import { schemaFilesOf } from '../migrations/layouts.ts';

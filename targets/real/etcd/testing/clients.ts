@@ -1,5 +1,5 @@
 /** Opens etcd clients for tests, builds their ops, and records their histories. */
-import type { SystemClient } from '../../../../harness/systems/container-system.ts';
+import type { SystemClient } from '../../../../harness/systems/server-definition.ts';
 import { History } from '../../../../history/history.ts';
 import type { Op } from '../../../../history/op.ts';
 import type { Value } from '../../../../history/value.ts';

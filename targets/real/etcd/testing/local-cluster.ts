@@ -6,7 +6,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Endpoint } from '../../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../../harness/systems/server-definition.ts';
 import { stopProcess } from '../../../../runtime/testing/stop-process.ts';
 import { etcd } from '../system.ts';
 

@@ -1,8 +1,8 @@
 /** Test helpers for the systems that are built from Hadoop's jars. */
 import { existsSync } from 'node:fs';
 import { isThorough } from '../../../../dev/testing/cases.ts';
-import type { ContainerPlan, ContainerSystem, Placement } from '../../../../harness/systems/container-system.ts';
 import { rolesOf } from '../../../../harness/systems/roles.ts';
+import type { ContainerPlan, ContainerSystem, Placement } from '../../../../harness/systems/server-definition.ts';
 import { withKind } from '../../../../harness/systems/target-kind.ts';
 import { readTargetOptions } from '../../../../harness/systems/target-options.ts';
 import { whyNoNamespaces } from '../../../../runtime/testing/namespaces.ts';

@@ -1,12 +1,12 @@
 /** Helpers that test a target without starting its servers. */
 import { spawnSync } from 'node:child_process';
 import { expect } from 'vitest';
+import { isKnownLimitation } from '../../../../harness/systems/guarantees.ts';
 import {
   type ContainerPlan,
   type ContainerSystem,
   defaultDataFolder as folder,
-} from '../../../../harness/systems/container-system.ts';
-import { isKnownLimitation } from '../../../../harness/systems/guarantees.ts';
+} from '../../../../harness/systems/server-definition.ts';
 import { tlsFilesBeside } from '../../../../harness/systems/tls.ts';
 import { checkPlan } from '../../../../harness/systems/validate-target.ts';
 

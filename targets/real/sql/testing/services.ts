@@ -1,7 +1,7 @@
 /** Shared tests for the clients of SQL and document databases. */
 import { expect, test } from 'vitest';
-import type { ContainerSystem, Endpoint } from '../../../../harness/systems/container-system.ts';
 import { reachAmong } from '../../../../harness/systems/reach.ts';
+import type { ContainerSystem, Endpoint } from '../../../../harness/systems/server-definition.ts';
 import { freePorts } from '../../../../runtime/real/loopback/free-ports.ts';
 
 export const never = new AbortController().signal;

@@ -1,6 +1,6 @@
 /** Runs the schedules of Hermitage on InnoDB, where several transactions may wait at once. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connectMysql } from '../../../../../harness/sql/mysql-client.ts';
+import { connectMysql } from '../../../../../application/sql/mysql-client.ts';
 import { schedules } from '../../testing/hermitage.js';
 
 const amountsOf = (rows) => `[${rows.map(({ amount }) => amount).join(' ')}]`;

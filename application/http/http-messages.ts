@@ -1,0 +1,33 @@
+/** HTTP messages as plain data. A body has one character for each byte. */
+
+import { orUndefined } from '../../harness/support/or-undefined.ts';
+import { parseJson } from '../../races/serial/exact-json.ts';
+import type { Json } from '../../races/serial/outcome.ts';
+
+export interface HttpMessage {
+  readonly headers: readonly (readonly [name: string, value: string])[];
+  readonly body: string;
+}
+
+export interface HttpRequest extends HttpMessage {
+  /** The role and the declared port that it is for. */
+  readonly role: string;
+  readonly port: number;
+  readonly method: string;
+  readonly path: string;
+}
+
+export interface HttpResponse extends HttpMessage {
+  readonly status: number;
+}
+
+export const headerOf = ({ headers }: HttpMessage, lowerCaseName: string): string | undefined =>
+  headers.find(([name]) => name.toLowerCase() === lowerCaseName)?.[1];
+
+export const textOf = (body: string): string => Buffer.from(body, 'latin1').toString();
+
+export const jsonOf = (body: string): Json | undefined => orUndefined(() => parseJson(textOf(body)));
+
+/** Whether a header may say who sends a request. A harvest's context has the forced user. */
+export const identifiesUser = (name: string): boolean =>
+  /^(?:authorization|cookie|x-ftest-context)$|(?:auth|access|session)-token|api-?key|user(?:-id)?$/i.test(name);
