@@ -57,17 +57,17 @@ export type { ShardResults } from './engine/runs/shard.ts';
 export type { NearMiss } from './explore/runs/near-misses.ts';
 export type { HitRate } from './explore/shrink/shrink-by-repetition.ts';
 export { BadInput, type BadInputCode } from './harness/diagnostics/bad-input.ts';
+export { defineScenario } from './harness/parts/scenario-workload.ts';
+export type { Nemesis, Workload } from './harness/parts/test-parts.ts';
 export type { StatementError, StatementResult } from './harness/recording/decoded-request.ts';
 export type { Load } from './harness/results/load.ts';
 export type { Results, RunsResults } from './harness/results/results.ts';
 export type { RunOutcome } from './harness/run/run.ts';
 export type { HeldRequest, Hold, HoldOptions, RequestMatch } from './harness/scenarios/hold.ts';
 export type { Scenario, ScenarioContext } from './harness/scenarios/scenario.ts';
-export { defineScenario } from './harness/scenarios/workload.ts';
 export type { SecretNames } from './harness/secrets/credential-names.ts';
 export type { Fault, FaultName } from './harness/spec/fault.ts';
 export { SpecError, type TestSpec } from './harness/spec/spec.ts';
-export type { Nemesis, Workload } from './harness/spec/test-parts.ts';
 export type {
   Database,
   DatabaseOrigin,

@@ -120,7 +120,7 @@ const realTimeAllowed: Readonly<Record<string, readonly string[]>> = {
   // These only convert given dates.
   'harness/options/value-types.ts': ['Date'],
   'races/model/har/repairs.ts': ['Date'],
-  'harness/spec/start-time.ts': ['Date'],
+  'harness/options/start-time.ts': ['Date'],
   'harness/run/real-time-driver.ts': ['setTimeout', 'clearTimeout', 'performance'],
   'harness/support/deadline.ts': ['setTimeout'],
   'harness/run/run.ts': ['performance', 'Date'],

@@ -1,8 +1,8 @@
 /** Adapts custom workloads and models for `ftest check --workload`. */
 import { checkSafely, worst } from '../checkers/checker.ts';
 import type { Model } from '../checkers/models/model.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import { defaultSpec, nodeIdsOf } from '../harness/spec/spec.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
 import type { CheckableWorkload } from './history-checker.ts';
 import { workloadOfModel } from './object-workloads.ts';
 

@@ -2,8 +2,8 @@
 
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { flagOf, type ListOption, specOptions } from '../harness/options/spec-options.ts';
+import type { Setting } from '../harness/parts/test-parts.ts';
 import { SpecError } from '../harness/spec/spec.ts';
-import type { Setting } from '../harness/spec/test-parts.ts';
 import { bareName, namedNodesOf } from '../harness/systems/roles.ts';
 
 /** Two different nodes, whose links a fault affects. */

@@ -3,8 +3,8 @@
 import { nothing } from '../harness/generators/combinators.ts';
 import type { ClusterView } from '../harness/generators/generator.ts';
 import { inverseOn } from '../harness/generators/undo-all.ts';
+import type { Nemesis, Setting } from '../harness/parts/test-parts.ts';
 import { type DisruptionName, inverseOf } from '../harness/spec/fault.ts';
-import type { Nemesis, Setting } from '../harness/spec/test-parts.ts';
 import type { Random } from '../harness/support/random.ts';
 import { type FaultChoice, inject, scheduleFaults } from './fault-times.ts';
 import { runningNodes } from './node-selectors.ts';

@@ -2,7 +2,7 @@
  * Replaces time with steps, each of which can be anything that the node contract allows. Runs are short enough for
  * thousands per second, and reach interleavings that real networks and machines rarely produce.
  */
-import type { Nemesis } from '../harness/spec/test-parts.ts';
+import type { Nemesis } from '../harness/parts/test-parts.ts';
 import { inject } from './fault-times.ts';
 
 export const anyOrderNemesis: Nemesis = {

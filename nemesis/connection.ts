@@ -5,8 +5,8 @@
  */
 
 import { specOptions } from '../harness/options/spec-options.ts';
+import type { Nemesis } from '../harness/parts/test-parts.ts';
 import type { DisruptionName, Fault, Link } from '../harness/spec/fault.ts';
-import type { Nemesis } from '../harness/spec/test-parts.ts';
 import type { Random } from '../harness/support/random.ts';
 import { type Pair, pairsBetween, readLinkAims } from './aims.ts';
 import { alternating } from './alternating.ts';

@@ -10,8 +10,8 @@ import {
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { attributedTo } from '../harness/diagnostics/failures.ts';
 import { inversesOf, undoAll } from '../harness/generators/undo-all.ts';
+import type { Nemesis } from '../harness/parts/test-parts.ts';
 import { beginsFault, type Fault, type FaultName, faultNames } from '../harness/spec/fault.ts';
-import type { Nemesis } from '../harness/spec/test-parts.ts';
 import { problemOfFault } from '../harness/spec/validate-fault.ts';
 import type { Random } from '../harness/support/random.ts';
 import { scheduleFaults } from './fault-times.ts';

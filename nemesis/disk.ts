@@ -11,8 +11,8 @@
 import { sequence } from '../harness/generators/combinators.ts';
 import type { ClusterView } from '../harness/generators/generator.ts';
 import { budgetOf } from '../harness/options/spec-options.ts';
+import type { Nemesis } from '../harness/parts/test-parts.ts';
 import type { DisruptionName, Fault } from '../harness/spec/fault.ts';
-import type { Nemesis } from '../harness/spec/test-parts.ts';
 import type { Random } from '../harness/support/random.ts';
 import { alternating } from './alternating.ts';
 import { inject, scheduleFaults } from './fault-times.ts';

@@ -1,8 +1,8 @@
 /** Stalls and errors at single system calls. Each fault arms a failpoint on some nodes, which fires at most once on each. */
 
+import type { Nemesis } from '../harness/parts/test-parts.ts';
 import type { CallFault } from '../harness/spec/fault.ts';
 import { anyFileCall, errorsOfCall } from '../harness/spec/system-calls.ts';
-import type { Nemesis } from '../harness/spec/test-parts.ts';
 import type { Random } from '../harness/support/random.ts';
 import { alternating } from './alternating.ts';
 import { readFaultTargets } from './fault-targets.ts';

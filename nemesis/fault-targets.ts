@@ -5,8 +5,8 @@
 
 import type { ClusterView } from '../harness/generators/generator.ts';
 import type { ListOption } from '../harness/options/spec-options.ts';
+import type { Setting } from '../harness/parts/test-parts.ts';
 import { SpecError } from '../harness/spec/spec.ts';
-import type { Setting } from '../harness/spec/test-parts.ts';
 import type { Random } from '../harness/support/random.ts';
 import { peerGroupsOf } from '../harness/systems/roles.ts';
 import type { Trigger } from '../node-contract/system.ts';

@@ -4,8 +4,9 @@
  * both faults hit the same minority for the whole run, so a majority keeps all of its data. Few systems guarantee
  * anything under these faults.
  */
+
+import type { Nemesis } from '../harness/parts/test-parts.ts';
 import type { FileDamage } from '../harness/spec/fault.ts';
-import type { Nemesis } from '../harness/spec/test-parts.ts';
 import type { Random } from '../harness/support/random.ts';
 import { inject, scheduleFaults } from './fault-times.ts';
 import { chooseMagnitude, chooseSoonMs } from './magnitude.ts';

@@ -1,5 +1,5 @@
 /** The built-in nemeses. */
-import type { Nemesis } from '../harness/spec/test-parts.ts';
+import type { Nemesis } from '../harness/parts/test-parts.ts';
 import { anyOrderNemesis } from './any-order.ts';
 import { clockNemesis, strobeNemesis } from './clock.ts';
 import { connectionNemeses, slowConnectionNemesis } from './connection.ts';

@@ -5,8 +5,8 @@
  */
 
 import type { ClusterView, NodeState } from '../harness/generators/generator.ts';
+import type { Nemesis } from '../harness/parts/test-parts.ts';
 import type { Fault } from '../harness/spec/fault.ts';
-import type { Nemesis } from '../harness/spec/test-parts.ts';
 import type { Random } from '../harness/support/random.ts';
 import { readFaultTargets } from './fault-targets.ts';
 import { type FaultChoice, inject, scheduleFaults } from './fault-times.ts';

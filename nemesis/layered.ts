@@ -6,8 +6,8 @@
 import { nothing } from '../harness/generators/combinators.ts';
 import { inverseOn } from '../harness/generators/undo-all.ts';
 import type { ListOption } from '../harness/options/spec-options.ts';
+import type { Nemesis } from '../harness/parts/test-parts.ts';
 import { type DisruptionName, type Fault, inverseOf } from '../harness/spec/fault.ts';
-import type { Nemesis } from '../harness/spec/test-parts.ts';
 import type { Random } from '../harness/support/random.ts';
 import { readFaultTargets } from './fault-targets.ts';
 import { inject, scheduleFaults } from './fault-times.ts';

@@ -5,8 +5,8 @@
  */
 
 import { nothing } from '../harness/generators/combinators.ts';
+import type { Nemesis } from '../harness/parts/test-parts.ts';
 import type { FaultName } from '../harness/spec/fault.ts';
-import type { Nemesis } from '../harness/spec/test-parts.ts';
 import { inject, scheduleFaults } from './fault-times.ts';
 import { damageableNodes, majorityOf } from './node-selectors.ts';
 

@@ -13,10 +13,10 @@ import {
   timeLimit,
 } from '../harness/generators/combinators.ts';
 import type { NodeState } from '../harness/generators/generator.ts';
+import type { Setting } from '../harness/parts/test-parts.ts';
 import { hasNodesFor } from '../harness/results/run-checkers.ts';
 import { type Fault, type FaultName, inverses } from '../harness/spec/fault.ts';
 import { defaultSpec, SpecError, type TestSpec } from '../harness/spec/spec.ts';
-import type { Setting } from '../harness/spec/test-parts.ts';
 import { simulate } from '../harness/testing/simulate.ts';
 import { History } from '../history/history.ts';
 import type { Op } from '../history/op.ts';

@@ -1,6 +1,6 @@
 /** Selectors, which choose the nodes that a fault hits. They are defined like db-nodes in Jepsen's nemesis.combined. */
 import type { ClusterView } from '../harness/generators/generator.ts';
-import type { Setting } from '../harness/spec/test-parts.ts';
+import type { Setting } from '../harness/parts/test-parts.ts';
 import { type Random, randomStream } from '../harness/support/random.ts';
 
 export const selectors = ['one', 'minority', 'minority-third', 'majority', 'primaries', 'all', 'random'] as const;

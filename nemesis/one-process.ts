@@ -4,8 +4,8 @@
  */
 
 import type { ClusterView } from '../harness/generators/generator.ts';
+import type { Nemesis } from '../harness/parts/test-parts.ts';
 import { SpecError } from '../harness/spec/spec.ts';
-import type { Nemesis } from '../harness/spec/test-parts.ts';
 import { alternating } from './alternating.ts';
 import { runningNodes, selectAtRandom } from './node-selectors.ts';
 import { readChoices } from './options.ts';

@@ -3,8 +3,8 @@
  * ends, because a single call is over too soon for other faults and for clients to run into it.
  */
 
+import type { Nemesis } from '../harness/parts/test-parts.ts';
 import { SpecError } from '../harness/spec/spec.ts';
-import type { Nemesis } from '../harness/spec/test-parts.ts';
 import { inject, scheduleFaults } from './fault-times.ts';
 import { runningNodes, selectAtRandom } from './node-selectors.ts';
 import { readChoices } from './options.ts';

@@ -3,8 +3,9 @@
  * nodes in one or both directions, and replaces any earlier fault of the same kind on those links. `packet` injects
  * delay and loss. The other faults have separate nemeses, because TCP hides most of them.
  */
+
+import type { Nemesis } from '../harness/parts/test-parts.ts';
 import type { Direction, Fault, Link } from '../harness/spec/fault.ts';
-import type { Nemesis } from '../harness/spec/test-parts.ts';
 import type { Random } from '../harness/support/random.ts';
 import { type Layered, layered } from './layered.ts';
 import { chooseMagnitude } from './magnitude.ts';

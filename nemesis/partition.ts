@@ -24,8 +24,8 @@
 
 import { nothing } from '../harness/generators/combinators.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
+import type { Nemesis, Setting } from '../harness/parts/test-parts.ts';
 import { type Direction, type Fault, type Link, type PartitionShape, partitionShapes } from '../harness/spec/fault.ts';
-import type { Nemesis, Setting } from '../harness/spec/test-parts.ts';
 import type { Random } from '../harness/support/random.ts';
 import { type PeerGroup, peerGroupsOf } from '../harness/systems/roles.ts';
 import type { Trigger } from '../node-contract/system.ts';

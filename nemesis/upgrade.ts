@@ -6,8 +6,8 @@
 
 import { nothing } from '../harness/generators/combinators.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
+import type { Nemesis } from '../harness/parts/test-parts.ts';
 import { SpecError } from '../harness/spec/spec.ts';
-import type { Nemesis } from '../harness/spec/test-parts.ts';
 import { inject, scheduleFaults } from './fault-times.ts';
 
 interface UpgradeProgress {

@@ -9,7 +9,7 @@ import { atomicCommitment } from '../checkers/properties/atomic-commitment.ts';
 import { each, eachThread, observed, sequence, sleep } from '../harness/generators/combinators.ts';
 import type { Context, Emission, Generator, OpDraft } from '../harness/generators/generator.ts';
 import { runMemory, stream } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
 

@@ -6,7 +6,7 @@ import { bank } from '../checkers/properties/bank.ts';
 import { each, eachThread, once } from '../harness/generators/combinators.ts';
 import type { Context, OpDraft } from '../harness/generators/generator.ts';
 import { stream } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import { bankAccounts, bankTotal } from '../node-contract/services/bank.ts';
 
 const amountMax = 5;

@@ -6,7 +6,7 @@ import { boundedStaleness } from '../checkers/linearizable/bounded-staleness.ts'
 import { each, phases, sleep } from '../harness/generators/combinators.ts';
 import type { Context, OpDraft } from '../harness/generators/generator.ts';
 import { freshNumbers, stream } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import { staleMsMax } from '../node-contract/services/cache.ts';
 import { finalReads } from './final-reads.ts';
 

@@ -4,7 +4,7 @@
  */
 import { causalReverse } from '../checkers/properties/causal-reverse.ts';
 import { freshNumbers } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import { updatesAndReads } from './independent-objects.ts';
 
 const freshValue = freshNumbers();

@@ -6,7 +6,7 @@ import { causal } from '../checkers/properties/causal/causal.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Context, OpDraft } from '../harness/generators/generator.ts';
 import { freshNumbers, stream } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import { probeKey } from './independent-objects.ts';
 import { integerOption } from './integer-option.ts';
 

@@ -7,7 +7,7 @@ import { consensus } from '../checkers/properties/consensus.ts';
 import { each, eachThread, ignoringEvents, observed } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import { freshNumbers, runMemory, stream } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 
 /** Each key gets at least this many concurrent proposals, plus a random number below twice the cluster size. */

@@ -6,7 +6,7 @@
 import { counter } from '../checkers/properties/counter.ts';
 import type { Context } from '../harness/generators/generator.ts';
 import { stream } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import { updatesAndReads } from './independent-objects.ts';
 
 const deltaMax = 5;

@@ -2,7 +2,7 @@
 
 import { echo } from '../checkers/properties/echo.ts';
 import { each } from '../harness/generators/combinators.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import { numberedOps } from './numbered-ops.ts';
 
 const echoOp = (text: string) => ({ f: 'echo', value: text });

@@ -7,7 +7,7 @@ import { exclusionByLease, exclusionBySequencer } from '../checkers/properties/l
 import { each, eachThread } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import { freshNumbers, stream } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import type { Op } from '../history/op.ts';
 
 /** One in this many of a holder's ops is the release, so that a lock is held for longer than a lease. */

@@ -4,7 +4,7 @@
  */
 import { prefix } from '../checkers/properties/prefix.ts';
 import { freshNumbers } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import { updatesAndReads } from './independent-objects.ts';
 
 const freshRecord = freshNumbers();

@@ -5,8 +5,8 @@
 import { concurrent, each, eachThread, ignoringEvents, limit, map } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import { runMemory, stream } from '../harness/generators/run-memory.ts';
+import type { WorkloadParts } from '../harness/parts/test-parts.ts';
 import type { TestSpec } from '../harness/spec/spec.ts';
-import type { WorkloadParts } from '../harness/spec/test-parts.ts';
 import type { Value } from '../history/value.ts';
 import { retried } from './final-reads.ts';
 

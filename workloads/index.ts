@@ -1,5 +1,5 @@
 /** The built-in workloads. */
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import { atomicCommitWorkload } from './atomic-commit.ts';
 import { bankWorkload } from './bank.ts';
 import { cacheWorkload } from './cache.ts';

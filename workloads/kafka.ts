@@ -11,8 +11,8 @@ import { isOffset, nextOffset, type Offset } from '../checkers/properties/kafka/
 import { each, eachThread, map, observed } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import { freshNumbers, runMemory, stream } from '../harness/generators/run-memory.ts';
+import type { Workload, WorkloadParts } from '../harness/parts/test-parts.ts';
 import type { TestSpec } from '../harness/spec/spec.ts';
-import type { Workload, WorkloadParts } from '../harness/spec/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import { entriesOf, isArray, type Value } from '../history/value.ts';
 import { probeKey } from './independent-objects.ts';

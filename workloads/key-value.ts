@@ -11,7 +11,7 @@ import { each } from '../harness/generators/combinators.ts';
 import type { Context, OpDraft } from '../harness/generators/generator.ts';
 import { freshNumbers, runMemory, stream } from '../harness/generators/run-memory.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
-import type { Setting, Workload, WorkloadParts } from '../harness/spec/test-parts.ts';
+import type { Setting, Workload, WorkloadParts } from '../harness/parts/test-parts.ts';
 import type { Op } from '../history/op.ts';
 import { isUnexpectedReply, isUnsupported } from '../history/refusal.ts';
 import type { Value } from '../history/value.ts';

@@ -6,7 +6,7 @@ import { expiryGraceMs, lease } from '../checkers/properties/lease.ts';
 import * as gen from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import { freshNumbers, runMemory, stream } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import type { Op } from '../history/op.ts';
 import type { GrantRequest, HeldLease } from '../node-contract/services/lease.ts';
 

@@ -3,7 +3,7 @@
  * transactions can be inferred.
  */
 import { listAppend } from '../checkers/transactional/list-append.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import { transactionParts } from './key-pool.ts';
 
 export const listAppendWorkload: Workload = {

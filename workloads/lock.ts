@@ -14,7 +14,7 @@ import { lockOwnership } from '../checkers/properties/lock-ownership.ts';
 import { each, eachThread } from '../harness/generators/combinators.ts';
 import type { Generator, OpDraft } from '../harness/generators/generator.ts';
 import { freshNumbers } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import type { Op } from '../history/op.ts';
 import { independentOps } from './independent-objects.ts';
 

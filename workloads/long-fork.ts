@@ -7,7 +7,7 @@ import { longFork } from '../checkers/properties/long-fork.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import { freshNumbers, runMemory, stream } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import type { Random } from '../harness/support/random.ts';
 import type { Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';

@@ -5,7 +5,7 @@
 import { monotonic } from '../checkers/properties/monotonic.ts';
 import { eachThread, once, repeat } from '../harness/generators/combinators.ts';
 import type { OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 
 const add: OpDraft = { f: 'add', value: null };
 const read: OpDraft = { f: 'read', value: null };

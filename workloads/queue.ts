@@ -9,7 +9,7 @@ import { totalQueue } from '../checkers/properties/total-queue.ts';
 import { each, eachThread, nothing } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import { freshNumbers, stream } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 
 const freshElement = freshNumbers();
 

@@ -1,6 +1,6 @@
 /** Elle's rw-register. A read reveals only one version of a register, so the version order must be inferred. */
 import { rwRegister } from '../checkers/transactional/rw-register.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import { transactionParts } from './key-pool.ts';
 
 export const rwRegisterWorkload: Workload = {

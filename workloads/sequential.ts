@@ -7,7 +7,7 @@ import { sequential } from '../checkers/properties/sequential.ts';
 import { each, map, observed } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import { freshNumbers, runMemory, stream } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import { isArray, type Value } from '../history/value.ts';
 import { finalReads } from './final-reads.ts';

@@ -6,7 +6,7 @@ import { linearizable } from '../checkers/linearizable/linearizable.ts';
 import { set } from '../checkers/models/set.ts';
 import { setFull } from '../checkers/properties/set-full.ts';
 import { freshNumbers } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import { updatesAndReads } from './independent-objects.ts';
 
 const freshElement = freshNumbers();

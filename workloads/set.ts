@@ -3,9 +3,9 @@ import { set } from '../checkers/properties/set.ts';
 import { each, eachThread, nothing, once, reserve } from '../harness/generators/combinators.ts';
 import type { Context, OpDraft } from '../harness/generators/generator.ts';
 import { freshNumbers } from '../harness/generators/run-memory.ts';
-import { scannersOf } from '../harness/run/recovery-phases.ts';
+import { scannersOf } from '../harness/parts/recovery-phases.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import { capabilitiesOf } from '../harness/spec/capabilities.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
 import { retried } from './final-reads.ts';
 
 const freshElement = freshNumbers();

@@ -6,7 +6,7 @@ import { siblings } from '../checkers/properties/siblings.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Generator, OpDraft } from '../harness/generators/generator.ts';
 import { freshNumbers, stream } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import type { Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
 import { independentObjects, probeKey } from './independent-objects.ts';

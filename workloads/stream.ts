@@ -7,7 +7,7 @@ import { processedOnce } from '../checkers/properties/kafka/processed-once.ts';
 import { each, eachThread, map, observed, sequence, sleep } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import { runMemory, stream } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
 import { finalPolls, kafkaParts, messageTo, readersOf, withPositions } from './kafka.ts';

@@ -2,7 +2,7 @@
 import { tasks } from '../checkers/properties/tasks.ts';
 import { runMemory } from '../harness/generators/run-memory.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import { elementsIn, type Value } from '../history/value.ts';
 import { setWorkload } from './set.ts';
 

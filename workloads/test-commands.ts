@@ -7,8 +7,8 @@
 import { commandExits } from '../checkers/properties/command-exits.ts';
 import * as gen from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft, TestCommand } from '../harness/generators/generator.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import type { TestSpec } from '../harness/spec/spec.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
 import {
   isDriver,
   onRunningNodes,

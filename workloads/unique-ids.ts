@@ -2,7 +2,7 @@
 import { uniqueIds } from '../checkers/properties/unique-ids.ts';
 import { repeat } from '../harness/generators/combinators.ts';
 import type { OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 
 const generate: OpDraft = { f: 'generate', value: null };
 

@@ -9,7 +9,7 @@ import { watch } from '../checkers/properties/watch/watch.ts';
 import * as gen from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import { freshNumbers, runMemory, stream } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Change, ChangeRequest, Polled, WatchRequest } from '../node-contract/services/watch.ts';
 

@@ -7,7 +7,7 @@ import { writeSkew } from '../checkers/properties/write-skew.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { OpDraft } from '../harness/generators/generator.ts';
 import { freshNumbers } from '../harness/generators/run-memory.ts';
-import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Workload } from '../harness/parts/test-parts.ts';
 import type { Value } from '../history/value.ts';
 import { numberedOps } from './numbered-ops.ts';
 

@@ -1,9 +1,9 @@
 /** PostgreSQL's own parser. It is WebAssembly that takes a tenth of a second to load, so only explanations and `races` load it. */
 
 import type { ParseResult } from 'libpg-query';
+import type { SqlProtocol } from '../../harness/recording/database-protocol.ts';
 import { secretMask } from '../../harness/secrets/secrets.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
-import type { SqlProtocol } from '../../harness/systems/database-protocol.ts';
 import { descriptorOf } from '../../harness/systems/databases.ts';
 import { asPostgresSyntax } from './mysql-translation.ts';
 

@@ -1,11 +1,11 @@
 /** Follows what statements read and write, and their transactions. This chooses where to hold a request. */
 
 import { getOrInsert } from '../../checkers/group-by.ts';
+import type { DatabaseProtocol, SqlProtocol } from '../../harness/recording/database-protocol.ts';
 import type { DecodedRequest, TransactionState } from '../../harness/recording/decoded-request.ts';
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import { siteNamesOf } from '../../harness/recording/site-names.ts';
 import { cachedByText } from '../../harness/support/text-cache.ts';
-import type { DatabaseProtocol, SqlProtocol } from '../../harness/systems/database-protocol.ts';
 import { redisFootprintOf, redisSiteOf } from '../../races/model/redis-footprint.ts';
 import type { Footprint, Resources } from '../statements/footprint.ts';
 import { scanResources } from '../statements/scanned-footprint.ts';

@@ -10,7 +10,7 @@ import type {
   TruncateStmt,
   WithClause,
 } from 'libpg-query';
-import type { SqlProtocol } from '../../harness/systems/database-protocol.ts';
+import type { SqlProtocol } from '../../harness/recording/database-protocol.ts';
 import { fieldsOf, syntaxTreeOf } from '../sql/sql-parser.ts';
 import { leadingWordsOf, tokensOf } from '../sql/sql-tokens.ts';
 import { isHarmlessFunction } from './built-in-functions.ts';

@@ -1,6 +1,6 @@
 /** Estimates the footprint of a statement from its keywords, if the parser cannot read it. */
 
-import type { SqlProtocol } from '../../harness/systems/database-protocol.ts';
+import type { SqlProtocol } from '../../harness/recording/database-protocol.ts';
 import { isComment, tokensOf } from '../sql/sql-tokens.ts';
 import { isHarmlessFunction } from './built-in-functions.ts';
 import type { Footprint, Resources, Verb } from './footprint.ts';

@@ -1,7 +1,7 @@
 /** Finds the tables that SQL uses: with the parser if `loadSqlParser` has been called, and otherwise by keywords. */
 
 import { getOrInsert } from '../../checkers/group-by.ts';
-import type { SqlProtocol } from '../../harness/systems/database-protocol.ts';
+import type { SqlProtocol } from '../../harness/recording/database-protocol.ts';
 import { isSqlParserLoaded, queriesOfBlock } from '../sql/sql-parser.ts';
 import { contentOf, isComment, isString, leadingWordsOf, splitQuery, tokensOf } from '../sql/sql-tokens.ts';
 import { combined, type Footprint, resourcesOf, withoutResources } from './footprint.ts';

@@ -1,6 +1,6 @@
 /** Spells the name of a table or a function as the comparison of data does. */
 
-import type { SqlProtocol } from '../../harness/systems/database-protocol.ts';
+import type { SqlProtocol } from '../../harness/recording/database-protocol.ts';
 import { isQuotedName } from '../sql/sql-tokens.ts';
 
 /** MySQL's schema is usually the connection's database. */

@@ -2,10 +2,10 @@
 
 import { list } from '../../engine/catalog/list.ts';
 import { errorCodeMeanings } from '../../harness/diagnostics/bad-input.ts';
+import type { Workload } from '../../harness/parts/test-parts.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
 import { type FieldSyntax, faultDescriptors, faultWording } from '../../harness/spec/fault.ts';
 import { defaultSpec, nodeIdsOf } from '../../harness/spec/spec.ts';
-import type { Workload } from '../../harness/spec/test-parts.ts';
 import { capitalize } from '../../history/display.ts';
 import { consistencyModels } from '../../history-check/object-workloads.ts';
 import { transactionModelsByName } from '../../history-check/transaction-workloads.ts';

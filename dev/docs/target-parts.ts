@@ -1,7 +1,7 @@
 /** Generates the parts of the manual that describe targets: their definitions, and their measured results. */
 
+import { guaranteesByOption } from '../../harness/results/guarantees.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
-import { guaranteesByOption } from '../../harness/systems/guarantees.ts';
 import type { RegisteredSystem } from '../../harness/systems/target-kind.ts';
 import { runtimesFor } from '../../harness/systems/validate-target.ts';
 import {

@@ -2,12 +2,12 @@
 
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import type { Workload } from '../../harness/parts/test-parts.ts';
+import { guaranteesByOption } from '../../harness/results/guarantees.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
 import type { FaultName } from '../../harness/spec/fault.ts';
 import { defaultSpec, nodeIdsOf, type RuntimeName, runtimeNames } from '../../harness/spec/spec.ts';
-import type { Workload } from '../../harness/spec/test-parts.ts';
 import { canBeInjected } from '../../harness/systems/external-cluster.ts';
-import { guaranteesByOption } from '../../harness/systems/guarantees.ts';
 import type { RegisteredSystem } from '../../harness/systems/target-kind.ts';
 import { describeOptions } from '../../harness/systems/target-options.ts';
 import { runtimesFor } from '../../harness/systems/validate-target.ts';

@@ -2,11 +2,11 @@
 
 import { type Checker, checkSafely, type Validity, type Verdict, worst } from '../../checkers/checker.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { defineScenario } from '../../harness/parts/scenario-workload.ts';
+import type { Workload } from '../../harness/parts/test-parts.ts';
 import { availabilityOf, thresholdsOf } from '../../harness/results/run-checkers.ts';
 import { startUpChecker } from '../../harness/run/start-up.ts';
-import { defineScenario } from '../../harness/scenarios/workload.ts';
 import { nodeIdsOf } from '../../harness/spec/spec.ts';
-import type { Workload } from '../../harness/spec/test-parts.ts';
 import type { History } from '../../history/history.ts';
 import { limitToProven } from '../../history-check/run-checkers.ts';
 import type { RecordedRun } from '../../reports/store/recorded-run.ts';

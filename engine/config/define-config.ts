@@ -3,11 +3,11 @@
 import type { Model } from '../../checkers/models/model.ts';
 import { asJson, isRecord, namePattern } from '../../harness/diagnostics/definition-checks.ts';
 import { orList, unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import type { Nemesis, Workload } from '../../harness/parts/test-parts.ts';
 import type { SecretNames } from '../../harness/secrets/credential-names.ts';
 import { targetWithBothNames } from '../../harness/spec/former-names.ts';
 import { replaceableParts } from '../../harness/spec/replaceable-parts.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
-import type { Nemesis, Workload } from '../../harness/spec/test-parts.ts';
 import type { AnySystem } from '../../harness/systems/server-definition.ts';
 import type { ClusterDefinition } from '../../harness/systems/validate-cluster.ts';
 import type { TargetDefinition } from '../../harness/systems/validate-target.ts';

@@ -2,8 +2,8 @@
 
 import type { InconclusiveRun } from '../../explore/runs/job.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
+import { guaranteesOf } from '../../harness/results/guarantees.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
-import { guaranteesOf } from '../../harness/systems/guarantees.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { versionOf } from '../../harness/systems/versions.ts';
 

@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import { specOfCommand } from '../../cli/testing/spec-of.ts';
 import { sampled } from '../../dev/testing/cases.ts';
 import { chooseRealRun } from '../../explore/space/real-settings.ts';
+import { isKnownLimitation } from '../../harness/results/guarantees.ts';
 import { reproduceCommand } from '../../harness/results/results.ts';
 import { resolveTest } from '../../harness/run/resolved-test.ts';
 import { beginsFault } from '../../harness/spec/fault.ts';
 import { randomStream } from '../../harness/support/random.ts';
-import { isKnownLimitation } from '../../harness/systems/guarantees.ts';
 import { realSystems } from '../../targets/real/index.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
 

@@ -26,9 +26,9 @@ import type { Op } from '../../history/op.ts';
 import { tuningParametersOf } from '../../node-contract/system.ts';
 import { builtFile } from '../built-file.ts';
 import type { Session } from '../progress.ts';
+import { type Explanation, type FindingContext, FindingExplainer } from '../runs/finding-explainer.ts';
 import { perform, type TestedRun } from '../runs/perform.ts';
 import { rerunStored, type StoreOptions } from '../runs/stored-run.ts';
-import { type Explanation, type FindingContext, FindingExplainer } from './finding-explainer.ts';
 import { type AttemptReport, answer, type WorkerRequest } from './worker-requests.ts';
 
 /** A pool of worker threads that run jobs until it is closed. */

@@ -4,7 +4,7 @@ import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { orList } from '../../harness/diagnostics/did-you-mean.ts';
 import { balancePolicies, type OptionField, specOptions, specOptionTypes } from '../../harness/options/spec-options.ts';
 import * as types from '../../harness/options/value-types.ts';
-import { pauseBetweenRoundsMs } from '../../harness/run/recovery-phases.ts';
+import { pauseBetweenRoundsMs } from '../../harness/parts/recovery-phases.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { defaultSpec, runtimeNames, type TestSpec } from '../../harness/spec/spec.ts';
 import { canStartCold } from '../../harness/systems/server-definition.ts';

@@ -3,9 +3,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { StaleReadDetector } from '../../checkers/linearizable/stale-reads.ts';
+import { pauseBetweenRoundsMs } from '../../harness/parts/recovery-phases.ts';
 import type { Journal } from '../../harness/run/interfaces.ts';
 import { unrecorded } from '../../harness/run/memory-journal.ts';
-import { pauseBetweenRoundsMs } from '../../harness/run/recovery-phases.ts';
 import type { Test } from '../../harness/run/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { untestedWarnings } from '../../harness/systems/server-definition.ts';

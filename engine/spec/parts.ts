@@ -2,11 +2,11 @@
 
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import { type OptionValues, specOptions, withOptions } from '../../harness/options/spec-options.ts';
+import type { Nemesis, Workload } from '../../harness/parts/test-parts.ts';
 import type { CustomParts } from '../../harness/run/custom-parts.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
 import { checkUnmasked } from '../../harness/secrets/spec-secrets.ts';
 import { SpecError, type TestSpec } from '../../harness/spec/spec.ts';
-import type { Nemesis, Workload } from '../../harness/spec/test-parts.ts';
 import type { ExternalCluster } from '../../harness/systems/external-cluster.ts';
 import type { AnySystem, ContainerSystem } from '../../harness/systems/server-definition.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';

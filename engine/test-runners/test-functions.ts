@@ -1,7 +1,7 @@
 /** `faultTest`, `scenarioTest`, and `racesTest` for any test runner. */
 
+import { defineScenario } from '../../harness/parts/scenario-workload.ts';
 import type { Scenario } from '../../harness/scenarios/scenario.ts';
-import { defineScenario } from '../../harness/scenarios/workload.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type { RacesOptions } from '../../races/command/races.ts';

@@ -1,8 +1,8 @@
 /** Finds out by experiment whether a violation needs the data that a power failure has lost, or only its crash. */
 
-import type { NodeEvent } from '../../harness/explanations/node-event.ts';
 import type { UnsyncedWrites } from '../../harness/explanations/unsynced-writes.ts';
 import { lostFileSteps, mostRelevantLosses } from '../../harness/recording/lost-file-steps.ts';
+import type { NodeEvent } from '../../harness/recording/node-event.ts';
 import { type TimedFault, writeTimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { nsPerMs } from '../../history/time-units.ts';

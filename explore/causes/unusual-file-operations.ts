@@ -1,6 +1,6 @@
 /** Compares the file operations of a failing run with those of similar runs that pass. A server may discard data without a log line. */
 
-import type { NodeEvent } from '../../harness/explanations/node-event.ts';
+import type { NodeEvent } from '../../harness/recording/node-event.ts';
 import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 import { siteNamesOf } from '../../harness/recording/site-names.ts';
 import { textLengthMax } from './unusual-logs.ts';

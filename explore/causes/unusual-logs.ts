@@ -1,8 +1,8 @@
 /** Compares the logs of a failing run with those of similar runs that pass. */
 
 import { groupBy } from '../../checkers/group-by.ts';
-import type { NodeEvent } from '../../harness/explanations/node-event.ts';
 import { isStackFrame, logKindOf, messageOf, summaryOfJsonLog } from '../../harness/recording/log-kinds.ts';
+import type { NodeEvent } from '../../harness/recording/node-event.ts';
 import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 
 const routineLinesMin = 8;

@@ -1,4 +1,4 @@
-import type { Settle } from '../../harness/run/settling.ts';
+import type { Settle } from '../../harness/generators/settling.ts';
 import type { TimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { type CallHit, isFaultOp } from '../../harness/spec/fault.ts';
 import type { Op } from '../../history/op.ts';

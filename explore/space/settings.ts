@@ -12,11 +12,11 @@ import {
   withDefaultOptions,
   withOptions,
 } from '../../harness/options/spec-options.ts';
-import { pauseBetweenRoundsMs } from '../../harness/run/recovery-phases.ts';
+import { pauseBetweenRoundsMs } from '../../harness/parts/recovery-phases.ts';
+import { isSearched, type Nemesis, type Setting, type Workload } from '../../harness/parts/test-parts.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
 import { episodesOf, isFaultEntry, withEpisodes } from '../../harness/schedule/episodes/episode-syntax.ts';
 import { nodeIdsOf, type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
-import { isSearched, type Nemesis, type Setting, type Workload } from '../../harness/spec/test-parts.ts';
 import type { Random } from '../../harness/support/random.ts';
 import { replicasOf } from '../../harness/systems/replicas.ts';
 import { operationsOf } from '../../harness/systems/server-definition.ts';

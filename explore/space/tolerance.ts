@@ -1,7 +1,8 @@
 /** Decides which faults a search may inject, so that a violation is a bug and not a known limitation. */
+
+import type { Nemesis } from '../../harness/parts/test-parts.ts';
+import { isKnownLimitation } from '../../harness/results/guarantees.ts';
 import { beginsFault } from '../../harness/spec/fault.ts';
-import type { Nemesis } from '../../harness/spec/test-parts.ts';
-import { isKnownLimitation } from '../../harness/systems/guarantees.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import type { Guarantee } from '../../node-contract/system.ts';
 

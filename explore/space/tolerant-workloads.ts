@@ -3,10 +3,10 @@
  * stale in a partition must still keep its writes, however. Some runs therefore use only the workloads that tolerate the most faults.
  */
 
+import type { Nemesis, Setting, Workload } from '../../harness/parts/test-parts.ts';
+import { isKnownLimitation } from '../../harness/results/guarantees.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { unlessRejected } from '../../harness/spec/spec.ts';
-import type { Nemesis, Setting, Workload } from '../../harness/spec/test-parts.ts';
-import { isKnownLimitation } from '../../harness/systems/guarantees.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { versionOf } from '../../harness/systems/versions.ts';
 import type { SearchSpace } from './settings.ts';

@@ -1,4 +1,4 @@
-import type { NodeEvent } from './node-event.ts';
+import type { NodeEvent } from '../recording/node-event.ts';
 
 /** The difference between a log line and the earlier ones. */
 export interface LogChange {

@@ -1,4 +1,4 @@
-import type { NodeEvent } from './node-event.ts';
+import type { NodeEvent } from '../recording/node-event.ts';
 
 /** The difference between the logs of a failing run and those of similar runs that pass. */
 export interface LogComparison {

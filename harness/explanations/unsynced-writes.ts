@@ -1,4 +1,4 @@
-import type { NodeEvent } from './node-event.ts';
+import type { NodeEvent } from '../recording/node-event.ts';
 
 /** The changes that a power failure has undone. The run passes if this and all later power failures are only kills. */
 export interface UnsyncedWrites {

@@ -1,6 +1,6 @@
 /** The facts that decoders read from the wire. They are exact and not masked, so they are never shown or stored. */
 
-import type { SqlProtocol } from '../systems/database-protocol.ts';
+import type { SqlProtocol } from './database-protocol.ts';
 
 /** A value that is binary, or too long to keep. */
 export interface RawValue {

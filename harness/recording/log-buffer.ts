@@ -1,4 +1,4 @@
-import type { NodeEvent } from '../explanations/node-event.ts';
+import type { NodeEvent } from './node-event.ts';
 
 const charactersMax = 32 * 1024 * 1024;
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { mentioning } from '../../dev/testing/error-with.ts';
+import type { Nemesis } from '../parts/test-parts.ts';
 import { defaultSpec, type TestSpec } from '../spec/spec.ts';
-import type { Nemesis } from '../spec/test-parts.ts';
 import { faultObstacles } from './run-checkers.ts';
 
 const nemesis = (name: string, nodesMin?: number): Nemesis =>

@@ -1,7 +1,7 @@
 /** Adds a user's targets, workloads, and nemeses to the built-in ones. */
 
+import type { Nemesis, Workload } from '../parts/test-parts.ts';
 import { definitionWithBothNames } from '../spec/former-names.ts';
-import type { Nemesis, Workload } from '../spec/test-parts.ts';
 import type { AnySystem } from '../systems/server-definition.ts';
 import { withKind } from '../systems/target-kind.ts';
 import type { Registry } from './resolved-test.ts';

@@ -9,9 +9,9 @@
 import { displayTime } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import type { Guarantee } from '../../node-contract/system.ts';
+import { isKnownLimitation } from '../results/guarantees.ts';
 import type { BrokenInvariant, TermPoll } from '../run/interfaces.ts';
 import { durabilityFaults, faultsWhere } from '../spec/fault.ts';
-import { isKnownLimitation } from '../systems/guarantees.ts';
 
 const rules = {
   'monotonic-terms': { violationTitle: 'Term decreased', rule: "A node's term never decreases while it runs." },

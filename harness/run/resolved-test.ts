@@ -9,6 +9,8 @@ import { unknownName } from '../diagnostics/did-you-mean.ts';
 import type { Generator } from '../generators/generator.ts';
 import { observed } from '../generators/ops.ts';
 import { specOptions } from '../options/spec-options.ts';
+import { defineScenario } from '../parts/scenario-workload.ts';
+import type { Nemesis, Setting, Workload, WorkloadParts } from '../parts/test-parts.ts';
 import {
   asWarning,
   availabilityOf,
@@ -23,7 +25,6 @@ import {
 import type { Announce, Runtime } from '../run/interfaces.ts';
 import { healPhase, scheduledRun, wholeRun } from '../run/run-generator.ts';
 import { commandWorkload } from '../scenarios/scenario.ts';
-import { defineScenario } from '../scenarios/workload.ts';
 import { type ScheduledHold, scheduledHoldsOf } from '../schedule/hold-syntax.ts';
 import { scheduledOps } from '../schedule/op-syntax.ts';
 import { scheduledFaults } from '../schedule/scheduled-faults.ts';
@@ -33,7 +34,6 @@ import { capabilitiesOf } from '../spec/capabilities.ts';
 import type { FaultName } from '../spec/fault.ts';
 import { nemesisPartsWithBothNames, triggerWithBothNames, withBothNames } from '../spec/former-names.ts';
 import { nodeIdsOf, type RuntimeName, SpecError, type TestSpec } from '../spec/spec.ts';
-import type { Nemesis, Setting, Workload, WorkloadParts } from '../spec/test-parts.ts';
 import { checkDisposable } from '../systems/external-cluster.ts';
 import { programSystem } from '../systems/program-system.ts';
 import { rolesOf, withNodeNames } from '../systems/roles.ts';

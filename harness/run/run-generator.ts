@@ -1,15 +1,15 @@
 import * as gen from '../generators/combinators.ts';
 import type { Generator } from '../generators/generator.ts';
 import { specOptions } from '../options/spec-options.ts';
+import { withRecovery } from '../parts/recovery-phases.ts';
+import type { NemesisParts, WorkloadParts } from '../parts/test-parts.ts';
 import { episodeGenerator } from '../schedule/episodes/episode-generator.ts';
 import { episodesOf } from '../schedule/episodes/episode-syntax.ts';
 import { addedOps } from '../schedule/op-syntax.ts';
 import { isAskStep } from '../schedule/step-syntax.ts';
 import { hasFaults, SpecError, type TestSpec } from '../spec/spec.ts';
-import type { NemesisParts, WorkloadParts } from '../spec/test-parts.ts';
 import { programRecoveryMs } from '../systems/program-system.ts';
 import { recoveryMsOf } from '../systems/server-definition.ts';
-import { withRecovery } from './recovery-phases.ts';
 import type { Test } from './resolved-test.ts';
 
 export function wholeRun(

@@ -3,7 +3,7 @@
  * through this module on their way in, and results on their way out, so that both names work everywhere.
  */
 import type { Trigger } from '../../node-contract/system.ts';
-import type { NemesisParts } from './test-parts.ts';
+import type { NemesisParts } from '../parts/test-parts.ts';
 
 const formerNames = {
   guarantees: 'promises',

@@ -1,6 +1,6 @@
 /** The databases that a target declares. targets/real/databases/ has their plans. */
 import { displayList } from '../../history/display.ts';
-import type { DatabaseProtocol, SqlProtocol } from './database-protocol.ts';
+import type { DatabaseProtocol, SqlProtocol } from '../recording/database-protocol.ts';
 import type { DatabaseDescriptor } from './descriptors/descriptor.ts';
 import { mysql } from './descriptors/mysql.ts';
 import { postgres } from './descriptors/postgres.ts';

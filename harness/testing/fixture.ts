@@ -6,10 +6,10 @@ import type { Service } from '../../node-contract/service.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';
 import { delay, nemesis, once, repeat, rewrap, sequence } from '../generators/combinators.ts';
 import type { Generator } from '../generators/generator.ts';
+import type { Nemesis, Workload } from '../parts/test-parts.ts';
 import type { Completion, Execution, Runtime, Session } from '../run/interfaces.ts';
 import type { Registry } from '../run/resolved-test.ts';
 import { defaultSpec, type TestSpec } from '../spec/spec.ts';
-import type { Nemesis, Workload } from '../spec/test-parts.ts';
 import { indexTargets } from '../systems/target-kind.ts';
 
 const system: NodeSystem = {

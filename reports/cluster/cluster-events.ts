@@ -2,8 +2,8 @@
 
 import { groupBy } from '../../checkers/group-by.ts';
 import type { ClusterEvent, ClusterTrace } from '../../harness/explanations/cluster-trace.ts';
-import type { NodeEvent } from '../../harness/explanations/node-event.ts';
 import { lostFileSteps, mostRelevantLosses } from '../../harness/recording/lost-file-steps.ts';
+import type { NodeEvent } from '../../harness/recording/node-event.ts';
 import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 import type { Results } from '../../harness/results/results.ts';
 import type { NodeChange, NodeExit } from '../../harness/run/interfaces.ts';

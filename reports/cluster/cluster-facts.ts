@@ -1,6 +1,6 @@
 /** Adds the facts that only a failed run of servers has to its results. */
 
-import type { NodeEvent } from '../../harness/explanations/node-event.ts';
+import type { NodeEvent } from '../../harness/recording/node-event.ts';
 import type { Headline, Results } from '../../harness/results/results.ts';
 import type { Test } from '../../harness/run/resolved-test.ts';
 import { beginsFault, faultOpsOf } from '../../harness/spec/fault.ts';

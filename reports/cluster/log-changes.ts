@@ -3,8 +3,8 @@
 import { firstWhere } from '../../checkers/binary-search.ts';
 import { groupBy } from '../../checkers/group-by.ts';
 import type { LogChange } from '../../harness/explanations/cluster-trace.ts';
-import type { NodeEvent } from '../../harness/explanations/node-event.ts';
 import { logKindOf } from '../../harness/recording/log-kinds.ts';
+import type { NodeEvent } from '../../harness/recording/node-event.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { bodyOf, type ParsedLine, parseLine } from './log-templates.ts';
 

@@ -2,9 +2,9 @@
 
 import { type CrashWindow, isConfirmed } from '../../harness/explanations/crash-window.ts';
 import type { LogComparison } from '../../harness/explanations/log-comparison.ts';
-import type { NodeEvent } from '../../harness/explanations/node-event.ts';
 import type { UnsyncedWrites } from '../../harness/explanations/unsynced-writes.ts';
 import type { RunChange, Variations } from '../../harness/explanations/variations.ts';
+import type { NodeEvent } from '../../harness/recording/node-event.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { displayText, displayTime, plural } from '../../history/display.ts';
 import { violationsOf, worstAnomaly } from './verdict.ts';

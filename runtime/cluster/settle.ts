@@ -1,7 +1,7 @@
 /** Waits until a third-party system reports that it has converged. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Settle } from '../../harness/generators/settling.ts';
 import type { Completion } from '../../harness/run/interfaces.ts';
-import type { Settle } from '../../harness/run/settling.ts';
 import type { Endpoint, ThirdPartySystem } from '../../harness/systems/server-definition.ts';
 import type { Op } from '../../history/op.ts';
 import { withTimeout } from '../with-timeout.ts';

@@ -1,7 +1,7 @@
 import type { ClusterView } from '../../harness/generators/generator.ts';
+import type { Settle } from '../../harness/generators/settling.ts';
 import type { Completion, Execution, NodeExit, Server } from '../../harness/run/interfaces.ts';
 import type { Test } from '../../harness/run/resolved-test.ts';
-import type { Settle } from '../../harness/run/settling.ts';
 import type {
   ConnectionFault,
   ConnectionHits,

@@ -5,9 +5,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type AuditFile, type AuditRule, auditedDatabaseOf } from '../../application/sql/audit-file.ts';
+import { backlogLimitsOf } from '../../harness/parts/recovery-phases.ts';
 import { detailsLengthMax } from '../../harness/results/assertions.ts';
 import type { Execution, Session } from '../../harness/run/interfaces.ts';
-import { backlogLimitsOf } from '../../harness/run/recovery-phases.ts';
 import { maskCredentials, maskSecrets } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { SpecError } from '../../harness/spec/spec.ts';

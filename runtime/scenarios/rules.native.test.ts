@@ -1,4 +1,4 @@
-/** Tests scenarios and audits against a service with PostgreSQL. harness/scenarios/workload.real-time.test.ts has the tests without it. */
+/** Tests scenarios and audits against a service with PostgreSQL. harness/parts/scenario-workload.real-time.test.ts has the tests without it. */
 import { cpSync, existsSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -2,8 +2,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { differingDigests } from '../../checkers/properties/convergence.ts';
+import type { Settle } from '../../harness/generators/settling.ts';
 import type { Execution } from '../../harness/run/interfaces.ts';
-import type { Settle } from '../../harness/run/settling.ts';
 import { plural } from '../../history/display.ts';
 
 const pausesMs = { first: 20, max: 320 };

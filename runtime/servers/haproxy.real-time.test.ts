@@ -1,9 +1,9 @@
 /** Tests when HAProxy is refused and how it appears in a history. */
 import { expect, test } from 'vitest';
 import { createRegistry } from '../../engine/registry.ts';
+import { isKnownLimitation } from '../../harness/results/guarantees.ts';
 import { resolveTest } from '../../harness/run/resolved-test.ts';
 import { defaultSpec } from '../../harness/spec/spec.ts';
-import { isKnownLimitation } from '../../harness/systems/guarantees.ts';
 import { completeTarget } from '../../harness/systems/validate-target.ts';
 import { History } from '../../history/history.ts';
 import { nodesIn } from '../../reports/explain/finding-trace.ts';

@@ -3,8 +3,8 @@
  * A call that fails or hangs is counted and logged, and never ends the run.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { IntegrityViolation } from '../../harness/results/integrity-violation.ts';
 import type { OperateFault, OperationCalls } from '../../harness/spec/fault.ts';
-import { IntegrityViolation } from '../../harness/systems/integrity-violation.ts';
 import type { Endpoint, SystemOperation } from '../../harness/systems/server-definition.ts';
 import { unlessAborted } from '../interruption.ts';
 import { describeError, withTimeout } from '../with-timeout.ts';

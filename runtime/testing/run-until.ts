@@ -5,12 +5,12 @@
 
 import { countFaults } from '../../checkers/properties/faults.ts';
 import type { Generator } from '../../harness/generators/generator.ts';
+import type { Nemesis } from '../../harness/parts/test-parts.ts';
 import type { Results } from '../../harness/results/results.ts';
 import type { Journal, Runtime } from '../../harness/run/interfaces.ts';
 import { resolveTest } from '../../harness/run/resolved-test.ts';
 import { runTest } from '../../harness/run/run.ts';
 import { defaultSpec, type RuntimeName, type TestSpec } from '../../harness/spec/spec.ts';
-import type { Nemesis } from '../../harness/spec/test-parts.ts';
 import type { AnySystem } from '../../harness/systems/server-definition.ts';
 import { indexTargets } from '../../harness/systems/target-kind.ts';
 import { History } from '../../history/history.ts';

@@ -2,7 +2,7 @@
 import { eventualCounter } from '../../checkers/properties/eventual-counter.ts';
 import { each } from '../../harness/generators/combinators.ts';
 import { stream } from '../../harness/generators/run-memory.ts';
-import type { Workload } from '../../harness/spec/test-parts.ts';
+import type { Workload } from '../../harness/parts/test-parts.ts';
 import { afterFinalReads, eventualParts } from './eventual.ts';
 
 const counterWorkload = (name: string, deltaMin: number, summary: string): Workload => ({

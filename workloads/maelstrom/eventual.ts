@@ -3,7 +3,7 @@ import type { Checker } from '../../checkers/checker.ts';
 import { lineOfPhase } from '../../checkers/properties/phases.ts';
 import { each, eachThread, mix, once } from '../../harness/generators/combinators.ts';
 import type { Generator, OpDraft } from '../../harness/generators/generator.ts';
-import type { WorkloadParts } from '../../harness/spec/test-parts.ts';
+import type { WorkloadParts } from '../../harness/parts/test-parts.ts';
 
 const read: OpDraft = { f: 'read', value: null };
 

@@ -2,7 +2,7 @@
  * Maelstrom's workloads, under their Maelstrom names. A program can also run any other workload. `echo` and
  * `unique-ids` are not listed because ftest's versions are identical.
  */
-import type { Workload } from '../../harness/spec/test-parts.ts';
+import type { Workload } from '../../harness/parts/test-parts.ts';
 import { gCounterWorkload, pnCounterWorkload } from './counters.ts';
 import { broadcastWorkload, gSetWorkload } from './elements.ts';
 import { maelstromKafkaWorkload } from './kafka.ts';

@@ -8,7 +8,7 @@ import { isOffset, type Offset } from '../../checkers/properties/kafka/offsets.t
 import { eachThread } from '../../harness/generators/combinators.ts';
 import type { Context, Generator } from '../../harness/generators/generator.ts';
 import { stream } from '../../harness/generators/run-memory.ts';
-import type { Workload } from '../../harness/spec/test-parts.ts';
+import type { Workload } from '../../harness/parts/test-parts.ts';
 import { programRecoveryMs } from '../../harness/systems/program-system.ts';
 import type { Op, Process } from '../../history/op.ts';
 import { entriesOf, type Value } from '../../history/value.ts';

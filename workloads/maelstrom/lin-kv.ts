@@ -2,7 +2,7 @@
 
 import { each } from '../../harness/generators/combinators.ts';
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
-import type { Workload } from '../../harness/spec/test-parts.ts';
+import type { Workload } from '../../harness/parts/test-parts.ts';
 import { registerWorkload } from '../register.ts';
 
 export const linKvWorkload: Workload = {

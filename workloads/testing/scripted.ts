@@ -9,8 +9,8 @@ import {
   stagger,
   timeLimit,
 } from '../../harness/generators/combinators.ts';
+import type { WorkloadParts } from '../../harness/parts/test-parts.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec/spec.ts';
-import type { WorkloadParts } from '../../harness/spec/test-parts.ts';
 import { type Simulation, simulate } from '../../harness/testing/simulate.ts';
 import type { Op } from '../../history/op.ts';
 import { workloads } from '../index.ts';

@@ -1,10 +1,10 @@
 /** Chooses the start time of a simulated test, and stores it in the spec. */
 
 import { withOptions } from '../../../harness/options/spec-options.ts';
+import { startMsOf } from '../../../harness/options/start-time.ts';
 import { formatInstant, isSupportedInstant } from '../../../harness/options/value-types.ts';
 import type { Test } from '../../../harness/run/resolved-test.ts';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
-import { startMsOf } from '../../../harness/spec/start-time.ts';
 import { displayText } from '../../../history/display.ts';
 
 /** An input that does not work before some time. */

@@ -1,8 +1,8 @@
 /** Finds the other ports at which a suite may expect a database. Listening on all would answer its calls to other services too. */
 
 import { readdirSync, readFileSync } from 'node:fs';
+import type { DatabaseProtocol } from '../../../harness/recording/database-protocol.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
-import type { DatabaseProtocol } from '../../../harness/systems/database-protocol.ts';
 import { descriptorOf } from '../../../harness/systems/databases.ts';
 import { statOf } from '../../../runtime/disk/file-tree.ts';
 import type { Variables } from '../../../runtime/real/isolation/namespaces.ts';

@@ -2,7 +2,7 @@
 
 import type { Footprint } from '../../../application/statements/footprint.ts';
 import { SqlFootprints } from '../../../application/statements/sql-footprint.ts';
-import type { SqlProtocol } from '../../../harness/systems/database-protocol.ts';
+import type { SqlProtocol } from '../../../harness/recording/database-protocol.ts';
 import { isSqlProtocol } from '../../../harness/systems/databases.ts';
 import { copiers } from '../../harvest/copies/copiers.ts';
 import { indexOfName } from '../../harvest/copies/sqlite.ts';

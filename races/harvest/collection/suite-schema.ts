@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { usingMysql } from '../../../application/sql/mysql-client.ts';
 import { usingPostgres } from '../../../application/sql/postgres-client.ts';
-import type { SqlProtocol } from '../../../harness/systems/database-protocol.ts';
+import type { SqlProtocol } from '../../../harness/recording/database-protocol.ts';
 import { inDatabase } from '../logins/login.ts';
 import { definitionsIn } from './mysql-objects.ts';
 

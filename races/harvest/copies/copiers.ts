@@ -1,4 +1,4 @@
-import type { DatabaseProtocol } from '../../../harness/systems/database-protocol.ts';
+import type { DatabaseProtocol } from '../../../harness/recording/database-protocol.ts';
 import type { Copier } from './copier.ts';
 import { mysqlCopier } from './mysql.ts';
 import { postgresCopier } from './postgres.ts';

@@ -3,8 +3,8 @@
  * Clients and databases send each message of a login in one write. Any other bytes pass unchanged.
  */
 
+import type { DatabaseProtocol } from '../../../harness/recording/database-protocol.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
-import type { DatabaseProtocol } from '../../../harness/systems/database-protocol.ts';
 import { isMysqlGreeting, payloadEndIn } from '../../../runtime/protocols/mysql/packets.ts';
 import type { Login } from './login-choice.ts';
 import {

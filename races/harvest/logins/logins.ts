@@ -1,4 +1,4 @@
-import type { DatabaseProtocol } from '../../../harness/systems/database-protocol.ts';
+import type { DatabaseProtocol } from '../../../harness/recording/database-protocol.ts';
 import type { Accounts } from '../../model/harvest/suite-server.ts';
 import type { Admit, LogIn } from './login.ts';
 import { accountsOfMysql, logInToMysql } from './mysql.ts';

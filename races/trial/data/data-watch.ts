@@ -2,7 +2,7 @@
 
 import { setMaxListeners } from 'node:events';
 import type { Footprint } from '../../../application/statements/footprint.ts';
-import type { DatabaseProtocol } from '../../../harness/systems/database-protocol.ts';
+import type { DatabaseProtocol } from '../../../harness/recording/database-protocol.ts';
 import { protocolOfUrl } from '../../../harness/systems/databases.ts';
 import type { NamedNode } from '../../../runtime/cluster/addresses.ts';
 import type { GatedRequest } from '../../../runtime/holds/gates.ts';

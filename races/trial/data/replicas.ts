@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { mysqlErrorNumberOf, usingMysql } from '../../../application/sql/mysql-client.ts';
 import { sqlStateOf, usingPostgres } from '../../../application/sql/postgres-client.ts';
-import type { DatabaseProtocol } from '../../../harness/systems/database-protocol.ts';
+import type { DatabaseProtocol } from '../../../harness/recording/database-protocol.ts';
 import { ownStatementTag } from '../../model/own-statements.ts';
 import { queryOf } from './postgres-session.ts';
 import { runScript } from './redis-dump.ts';

@@ -1,4 +1,4 @@
-import type { SqlProtocol } from '../../../harness/systems/database-protocol.ts';
+import type { SqlProtocol } from '../../../harness/recording/database-protocol.ts';
 import type { SqlDriver, SqlErrorCause } from './driver.ts';
 import { mysqlDriver } from './mysql.ts';
 import { postgresDriver } from './postgres.ts';

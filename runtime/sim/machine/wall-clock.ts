@@ -1,4 +1,4 @@
-import { defaultStartMs } from '../../../harness/spec/start-time.ts';
+import { defaultStartMs } from '../../../harness/options/start-time.ts';
 import type { Incarnation } from './incarnation.ts';
 import type { World } from './world.ts';
 

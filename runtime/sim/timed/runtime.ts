@@ -6,6 +6,7 @@
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { NodeThrew } from '../../../harness/diagnostics/failures.ts';
 import type { TriggeredNode } from '../../../harness/generators/generator.ts';
+import type { Settle } from '../../../harness/generators/settling.ts';
 import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Trace } from '../../../harness/recording/trace.ts';
 import type {
@@ -18,7 +19,6 @@ import type {
   Session,
 } from '../../../harness/run/interfaces.ts';
 import { nodeSystemOf } from '../../../harness/run/resolved-test.ts';
-import type { Settle } from '../../../harness/run/settling.ts';
 import type { Step } from '../../../harness/schedule/step-syntax.ts';
 import { isFaultOp } from '../../../harness/spec/fault.ts';
 import { withBothNames } from '../../../harness/spec/former-names.ts';

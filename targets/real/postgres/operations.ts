@@ -6,7 +6,7 @@
  * @see https://www.postgresql.org/docs/15/amcheck.html
  */
 
-import { IntegrityViolation } from '../../../harness/systems/integrity-violation.ts';
+import { IntegrityViolation } from '../../../harness/results/integrity-violation.ts';
 import type { SystemOperation } from '../../../harness/systems/server-definition.ts';
 import { usingUntil } from '../connections.ts';
 import type { Query } from '../sql/client.ts';

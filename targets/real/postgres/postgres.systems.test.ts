@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { AssertionLog, checkAssertions } from '../../../harness/results/assertions.ts';
-import { isKnownLimitation } from '../../../harness/systems/guarantees.ts';
+import { isKnownLimitation } from '../../../harness/results/guarantees.ts';
 import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { freeEndpoint, invoke, never, testServices } from '../sql/testing/services.ts';
 import { connect, isolationOption, isRolledBack, postgresPort } from './connection.ts';

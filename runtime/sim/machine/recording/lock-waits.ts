@@ -2,7 +2,7 @@
 
 import { controlsOf } from '../../../../application/statements/transaction-control.ts';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
-import type { SqlProtocol } from '../../../../harness/systems/database-protocol.ts';
+import type { SqlProtocol } from '../../../../harness/recording/database-protocol.ts';
 import { isSqlProtocol } from '../../../../harness/systems/databases.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { Conversation, OpenStep } from '../../../protocols/conversation.ts';

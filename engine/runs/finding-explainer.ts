@@ -109,8 +109,8 @@ export class FindingExplainer implements Explainer {
     const isOfApplication = isApplicationRun(outcome);
     if (steps === undefined || (!isOfApplication && isSmallest === undefined)) return traced;
     const withExperiments = isOfApplication
-      ? (await import('./application-cause.ts')).withCause
-      : (await import('./cluster-cause.ts')).withClusterCause;
+      ? (await import('../explore/application-cause.ts')).withCause
+      : (await import('../explore/cluster-cause.ts')).withClusterCause;
     return withExperiments(traced, steps, registry, { signal, notify, experimentsMs }).catch((error) => {
       broadcast('warning', `ftest could not look for the cause of the failure: ${error}`);
       return traced;

@@ -1,7 +1,7 @@
 /** The time at which the wall clocks of simulated programs start. */
 
 import { specOptions } from '../options/spec-options.ts';
-import type { TestSpec } from './spec.ts';
+import type { TestSpec } from '../spec/spec.ts';
 
 /** Stored runs without the option depend on this value. */
 export const defaultStartMs = Date.UTC(2026, 0, 1);

@@ -5,20 +5,20 @@ import { recovery } from '../../checkers/properties/recovery.ts';
 import { type PastLoad, type RecoveryLimits, recoveryLimits } from '../../checkers/properties/recovery-limits.ts';
 import * as gen from '../generators/combinators.ts';
 import type { Generator } from '../generators/generator.ts';
-import { specOptions } from '../options/spec-options.ts';
-import { capabilitiesOf } from '../spec/capabilities.ts';
-import { beginsFault, faultDescriptors } from '../spec/fault.ts';
-import { nodeIdsOf, type TestSpec } from '../spec/spec.ts';
-import type { Probe, WorkloadParts } from '../spec/test-parts.ts';
-import { recoveryMsOf } from '../systems/server-definition.ts';
-import type { RegisteredSystem, TestedSystem } from '../systems/target-kind.ts';
 import {
   type BacklogLimits,
   keepingEvents,
   untilConverged,
   untilRoundsAgree,
   whileBacklogShrinks,
-} from './settling.ts';
+} from '../generators/settling.ts';
+import { specOptions } from '../options/spec-options.ts';
+import { capabilitiesOf } from '../spec/capabilities.ts';
+import { beginsFault, faultDescriptors } from '../spec/fault.ts';
+import { nodeIdsOf, type TestSpec } from '../spec/spec.ts';
+import { recoveryMsOf } from '../systems/server-definition.ts';
+import type { RegisteredSystem, TestedSystem } from '../systems/target-kind.ts';
+import type { Probe, WorkloadParts } from './test-parts.ts';
 
 const probeIntervalMs = 200;
 const unsettledPauseMs = 5000;

@@ -19,14 +19,20 @@ import { runMemory } from '../generators/run-memory.ts';
 import { startingAt } from '../generators/starting-at.ts';
 import { askAgainAt, faultDraft, inversesOf, undoAll } from '../generators/undo-all.ts';
 import { specOptions } from '../options/spec-options.ts';
+import { FaultPeriod } from '../scenarios/fault-period.ts';
+import {
+  outlastsTimeLimit,
+  readInjected,
+  type Scenario,
+  type ScenarioStep,
+  scenarioService,
+} from '../scenarios/scenario.ts';
+import { scenarioResult } from '../scenarios/scenario-result.ts';
 import { resolveSelectors } from '../schedule/fault-selectors.ts';
 import { capabilitiesOf } from '../spec/capabilities.ts';
 import { type FaultName, isFaultOp } from '../spec/fault.ts';
 import { nodeIdsOf, SpecError, type TestSpec } from '../spec/spec.ts';
-import type { Workload } from '../spec/test-parts.ts';
-import { FaultPeriod } from './fault-period.ts';
-import { outlastsTimeLimit, readInjected, type Scenario, type ScenarioStep, scenarioService } from './scenario.ts';
-import { scenarioResult } from './scenario-result.ts';
+import type { Workload } from './test-parts.ts';
 
 /**
  * Defines a workload that runs an async test once in each run. List it in the config's `workloads`. A failed expectation

@@ -5,11 +5,11 @@ import type { Op } from '../../history/op.ts';
 import { eachThread, nemesis, once, repeat, sequence, sleep } from '../generators/combinators.ts';
 import type { Generator } from '../generators/generator.ts';
 import { defaultSpec } from '../spec/spec.ts';
-import type { WorkloadParts } from '../spec/test-parts.ts';
 import { withKind } from '../systems/target-kind.ts';
 import { completeTarget } from '../systems/validate-target.ts';
 import { type Simulation, simulate } from '../testing/simulate.ts';
 import { recoveryChecker, withRecovery } from './recovery-phases.ts';
+import type { WorkloadParts } from './test-parts.ts';
 
 const system = completeTarget({
   name: 'custom',

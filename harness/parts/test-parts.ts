@@ -7,9 +7,9 @@ import type { Service, ServiceName } from '../../node-contract/service.ts';
 import type { Moment, Target, Trigger } from '../../node-contract/system.ts';
 import type { Context, Generator } from '../generators/generator.ts';
 import type { Scenario } from '../scenarios/scenario.ts';
+import type { FaultName } from '../spec/fault.ts';
+import type { TestSpec } from '../spec/spec.ts';
 import type { RoleNodes } from '../systems/roles.ts';
-import type { FaultName } from './fault.ts';
-import type { TestSpec } from './spec.ts';
 
 /** The information that a workload or nemesis gets when it is instantiated for a test. */
 export interface Setting {
