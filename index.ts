@@ -7,7 +7,6 @@
  *     const verdict = check(await readHistory('history.edn'), { workload: 'cas-register' })
  */
 
-export type { Verb } from './application/statements/footprint.ts';
 export type { Validity, Verdict } from './checkers/checker.ts';
 export type { KeyFailure, LinearizableVerdict, Linearization } from './checkers/linearizable/evidence.ts';
 export { defineModel, illegal, type ModelDefinition, type ObservedCall } from './checkers/models/define-model.ts';
@@ -56,10 +55,10 @@ export { type ScorecardOptions, scorecard } from './engine/runs/scorecard.ts';
 export type { ShardResults } from './engine/runs/shard.ts';
 export type { NearMiss } from './explore/runs/near-misses.ts';
 export type { HitRate } from './explore/shrink/shrink-by-repetition.ts';
-export { BadInput, type BadInputCode } from './harness/diagnostics/bad-input.ts';
+export { BadInput, type BadInputCode, SpecError } from './harness/diagnostics/bad-input.ts';
 export { defineScenario } from './harness/parts/scenario-workload.ts';
 export type { Nemesis, Workload } from './harness/parts/test-parts.ts';
-export type { StatementError, StatementResult } from './harness/recording/decoded-request.ts';
+export type { StatementError, StatementResult, Verb } from './harness/recording/decoded-request.ts';
 export type { Load } from './harness/results/load.ts';
 export type { Results, RunsResults } from './harness/results/results.ts';
 export type { RunOutcome } from './harness/run/run.ts';
@@ -67,7 +66,7 @@ export type { HeldRequest, Hold, HoldOptions, RequestMatch } from './harness/sce
 export type { Scenario, ScenarioContext } from './harness/scenarios/scenario.ts';
 export type { SecretNames } from './harness/secrets/credential-names.ts';
 export type { Fault, FaultName } from './harness/spec/fault.ts';
-export { SpecError, type TestSpec } from './harness/spec/spec.ts';
+export { type TestSpec } from './harness/spec/spec.ts';
 export type {
   Database,
   DatabaseOrigin,

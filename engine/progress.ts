@@ -2,8 +2,9 @@
 
 import type { Finding } from '../explore/runs/job.ts';
 import type { Progress } from '../explore/runs/progress.ts';
+import { SpecError } from '../harness/diagnostics/bad-input.ts';
 import type { Results } from '../harness/results/results.ts';
-import { SpecError, type TestSpec } from '../harness/spec/spec.ts';
+import { type TestSpec } from '../harness/spec/spec.ts';
 import type { RaceCounts, RaceFinding } from '../races/model/results.ts';
 import type { ScorecardRow } from '../reports/html/scorecard.ts';
 import type { ProgressSnapshot } from '../reports/terminal/progress.ts';

@@ -1,9 +1,9 @@
 /** Parses the options that aim faults at roles or their nodes, such as `--kill db` and `--partition app:db`. */
 
+import { SpecError } from '../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { flagOf, type ListOption, specOptions } from '../harness/options/spec-options.ts';
 import type { Setting } from '../harness/parts/test-parts.ts';
-import { SpecError } from '../harness/spec/spec.ts';
 import { bareName, namedNodesOf } from '../harness/systems/roles.ts';
 
 /** Two different nodes, whose links a fault affects. */

@@ -3,10 +3,10 @@
  * name of a role or one of its nodes, or a trigger, which hits a node at the instant that it reaches a certain state.
  */
 
+import { SpecError } from '../harness/diagnostics/bad-input.ts';
 import type { ClusterView } from '../harness/generators/generator.ts';
 import type { ListOption } from '../harness/options/spec-options.ts';
 import type { Setting } from '../harness/parts/test-parts.ts';
-import { SpecError } from '../harness/spec/spec.ts';
 import type { Random } from '../harness/support/random.ts';
 import { peerGroupsOf } from '../harness/systems/roles.ts';
 import type { Trigger } from '../node-contract/system.ts';

@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { faultsHappened } from '../checkers/properties/faults.ts';
 import { numRuns as usualRuns } from '../dev/testing/cases.ts';
 import { errorWith } from '../dev/testing/error-with.ts';
+import { SpecError } from '../harness/diagnostics/bad-input.ts';
 import {
   any,
   anyInOrder,
@@ -16,7 +17,7 @@ import type { NodeState } from '../harness/generators/generator.ts';
 import type { Setting } from '../harness/parts/test-parts.ts';
 import { hasNodesFor } from '../harness/results/run-checkers.ts';
 import { type Fault, type FaultName, inverses } from '../harness/spec/fault.ts';
-import { defaultSpec, SpecError, type TestSpec } from '../harness/spec/spec.ts';
+import { defaultSpec, type TestSpec } from '../harness/spec/spec.ts';
 import { simulate } from '../harness/testing/simulate.ts';
 import { History } from '../history/history.ts';
 import type { Op } from '../history/op.ts';

@@ -3,9 +3,9 @@
  * applies to all nodes at once.
  */
 
+import { SpecError } from '../harness/diagnostics/bad-input.ts';
 import type { ClusterView } from '../harness/generators/generator.ts';
 import type { Nemesis } from '../harness/parts/test-parts.ts';
-import { SpecError } from '../harness/spec/spec.ts';
 import { alternating } from './alternating.ts';
 import { runningNodes, selectAtRandom } from './node-selectors.ts';
 import { readChoices } from './options.ts';

@@ -3,8 +3,8 @@
  * ends, because a single call is over too soon for other faults and for clients to run into it.
  */
 
+import { SpecError } from '../harness/diagnostics/bad-input.ts';
 import type { Nemesis } from '../harness/parts/test-parts.ts';
-import { SpecError } from '../harness/spec/spec.ts';
 import { inject, scheduleFaults } from './fault-times.ts';
 import { runningNodes, selectAtRandom } from './node-selectors.ts';
 import { readChoices } from './options.ts';

@@ -4,10 +4,10 @@
  * be reverted before half of the nodes have it, and a completed upgrade is followed by a downgrade.
  */
 
+import { SpecError } from '../harness/diagnostics/bad-input.ts';
 import { nothing } from '../harness/generators/combinators.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
 import type { Nemesis } from '../harness/parts/test-parts.ts';
-import { SpecError } from '../harness/spec/spec.ts';
 import { inject, scheduleFaults } from './fault-times.ts';
 
 interface UpgradeProgress {

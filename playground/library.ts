@@ -5,7 +5,7 @@ export { defineModel, illegal } from '../checkers/models/define-model.ts';
 export { createModel } from '../checkers/models/index.ts';
 export { unknownValue } from '../checkers/models/initial-values.ts';
 export { defineCluster, defineStateMachine } from '../engine/config/define-target.ts';
-export { SpecError } from '../harness/spec/spec.ts';
+export { SpecError } from '../harness/diagnostics/bad-input.ts';
 export { History } from '../history/history.ts';
 export { Keyword } from '../history/value.ts';
 export { defineNemesis } from '../nemesis/define-nemesis.ts';

@@ -4,7 +4,7 @@
  * the nodes that believe they are the leader, or to any node if the system allows that.
  */
 
-import { nodeSystemOf, type Test } from '../harness/run/resolved-test.ts';
+import { nodeSystemOf, type Test } from '../harness/parts/test.ts';
 import type { Fault } from '../harness/spec/fault.ts';
 import type { Body, Message } from '../node-contract/message.ts';
 import type { Description } from '../node-contract/node.ts';

@@ -1,8 +1,8 @@
 /** Tracks the version that each node runs during a rolling upgrade. */
 
-import type { Test } from '../harness/run/resolved-test.ts';
+import type { Test } from '../harness/parts/test.ts';
+import { withVersion } from '../harness/parts/versions.ts';
 import type { Fault } from '../harness/spec/fault.ts';
-import { withVersion } from '../harness/systems/versions.ts';
 
 export type UpgradeFault = Extract<Fault, { readonly f: 'upgrade' | 'finish-upgrade' }>;
 

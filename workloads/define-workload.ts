@@ -3,6 +3,7 @@
 import type { Checker, Verdict } from '../checkers/checker.ts';
 import { linearizable } from '../checkers/linearizable/linearizable.ts';
 import type { Model } from '../checkers/models/model.ts';
+import { SpecError } from '../harness/diagnostics/bad-input.ts';
 import {
   checkFieldNames,
   checkFieldTypes,
@@ -18,7 +19,6 @@ import { runMemory, stream } from '../harness/generators/run-memory.ts';
 import type { Workload } from '../harness/parts/test-parts.ts';
 import { definitionWithBothNames } from '../harness/spec/former-names.ts';
 import { replaceableParts } from '../harness/spec/replaceable-parts.ts';
-import { SpecError } from '../harness/spec/spec.ts';
 import type { Random } from '../harness/support/random.ts';
 import { type Call, callsOf } from '../history/calls.ts';
 import type { History } from '../history/history.ts';

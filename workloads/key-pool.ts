@@ -3,12 +3,14 @@
  * Some keys are more likely than others, and half of the micro-ops are writes. A key is replaced after a fixed number
  * of writes, which keeps each key's history short.
  */
+
+import { SpecError } from '../harness/diagnostics/bad-input.ts';
 import { each, ignoringEvents } from '../harness/generators/combinators.ts';
 import type { Generator } from '../harness/generators/generator.ts';
 import { freshNumbers, runMemory, stream } from '../harness/generators/run-memory.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
 import type { WorkloadParts } from '../harness/parts/test-parts.ts';
-import { SpecError, type TestSpec } from '../harness/spec/spec.ts';
+import { type TestSpec } from '../harness/spec/spec.ts';
 import type { Random } from '../harness/support/random.ts';
 import type { Value } from '../history/value.ts';
 import { finalReads } from './final-reads.ts';

@@ -1,8 +1,9 @@
 /** Reads the file of `--audit`: SQL queries that must return no rows, each after a comment that states its rule. */
 
 import { statSync } from 'node:fs';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
-import { SpecError, type TestSpec } from '../../harness/spec/spec.ts';
+import { type TestSpec } from '../../harness/spec/spec.ts';
 import { isSqlProtocol, protocolOfUrl, sqlDescriptors } from '../../harness/systems/databases.ts';
 import { readSqlFile, statementsOf } from '../sql/sql-statements.ts';
 import { isComment, tokensOf } from '../sql/sql-tokens.ts';

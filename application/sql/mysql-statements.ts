@@ -1,6 +1,6 @@
 /** Splits a SQL file into statements, as the client `mysql` does. It also recognizes a routine's body without DELIMITER. */
 
-import { SpecError } from '../../harness/spec/spec.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { mysqlTokenAt } from './mysql-syntax.ts';
 import type { SqlStatement } from './sql-statements.ts';
 

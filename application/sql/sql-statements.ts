@@ -1,7 +1,7 @@
 /** Splits a SQL file into statements, by the lexical rules of PostgreSQL and psql. */
 
 import { readFileSync } from 'node:fs';
-import { SpecError } from '../../harness/spec/spec.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { tokenAt } from './sql-tokens.ts';
 

@@ -1,17 +1,4 @@
-/** The kind of a statement. A `call` runs code that ftest cannot see: a function, a procedure, a script, or another service. */
-export type Verb =
-  | 'select'
-  | 'insert'
-  | 'update'
-  | 'delete'
-  | 'merge'
-  | 'truncate'
-  | 'drop'
-  | 'call'
-  | 'begin'
-  | 'commit'
-  | 'rollback'
-  | 'other';
+import type { Verb } from '../../harness/recording/decoded-request.ts';
 
 /** The data that a request uses, as far as the request itself shows. */
 export interface Footprint {

@@ -11,10 +11,11 @@ import type {
   WithClause,
 } from 'libpg-query';
 import type { SqlProtocol } from '../../harness/recording/database-protocol.ts';
+import { type Verb } from '../../harness/recording/decoded-request.ts';
 import { fieldsOf, syntaxTreeOf } from '../sql/sql-parser.ts';
 import { leadingWordsOf, tokensOf } from '../sql/sql-tokens.ts';
 import { isHarmlessFunction } from './built-in-functions.ts';
-import { type Footprint, type Verb, withoutResources } from './footprint.ts';
+import { type Footprint, withoutResources } from './footprint.ts';
 import { nameAt } from './table-names.ts';
 
 const writingVerbs = new Map<string, Verb>([

@@ -1,9 +1,10 @@
 /** Estimates the footprint of a statement from its keywords, if the parser cannot read it. */
 
 import type { SqlProtocol } from '../../harness/recording/database-protocol.ts';
+import type { Verb } from '../../harness/recording/decoded-request.ts';
 import { isComment, tokensOf } from '../sql/sql-tokens.ts';
 import { isHarmlessFunction } from './built-in-functions.ts';
-import type { Footprint, Resources, Verb } from './footprint.ts';
+import type { Footprint, Resources } from './footprint.ts';
 import { nameAt } from './table-names.ts';
 
 const wordsOf = (sql: string): readonly string[] => tokensOf(sql).flatMap(({ text }) => (isComment(text) ? [] : text));

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import { createRegistry } from '../../engine/registry.ts';
-import { guaranteesOf } from '../../harness/results/guarantees.ts';
+import { guaranteesOf } from '../../harness/parts/guarantees.ts';
 import { defaultSpec, nodeIdsOf } from '../../harness/spec/spec.ts';
 import { defaultNodeCountOf, untestedWarnings } from '../../harness/systems/server-definition.ts';
 import { faultsOf, hosts } from '../../runtime/testing/fault-support.ts';

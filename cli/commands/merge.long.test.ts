@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import { mergeShards } from '../../engine/runs/merge.ts';
-import { partOf } from '../../engine/runs/shard.ts';
+import { partOf } from '../../engine/spec/seed-range.ts';
 import { sampleRun } from '../../reports/testing/sample.ts';
 import { temporaryFolder } from '../testing/ftest.ts';
 import { ftestHere, rejection } from '../testing/here.ts';

@@ -14,7 +14,7 @@ import { startRunPool } from '../../engine/runs/run-pool.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { duration, integer, names } from '../../harness/options/value-types.ts';
-import { isKnownLimitation } from '../../harness/results/guarantees.ts';
+import { isKnownLimitation } from '../../harness/parts/guarantees.ts';
 import { type Results, reproduceCommand } from '../../harness/results/results.ts';
 import { beginsFault, type FaultName } from '../../harness/spec/fault.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec/spec.ts';

@@ -1,6 +1,6 @@
 /** Generates the parts of the manual that describe targets: their definitions, and their measured results. */
 
-import { guaranteesByOption } from '../../harness/results/guarantees.ts';
+import { guaranteesByOption } from '../../harness/parts/guarantees.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
 import type { RegisteredSystem } from '../../harness/systems/target-kind.ts';
 import { runtimesFor } from '../../harness/systems/validate-target.ts';

@@ -2,8 +2,8 @@
 
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import { guaranteesByOption } from '../../harness/parts/guarantees.ts';
 import type { Workload } from '../../harness/parts/test-parts.ts';
-import { guaranteesByOption } from '../../harness/results/guarantees.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
 import type { FaultName } from '../../harness/spec/fault.ts';
 import { defaultSpec, nodeIdsOf, type RuntimeName, runtimeNames } from '../../harness/spec/spec.ts';

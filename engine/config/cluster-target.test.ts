@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../cli/testing/ftest.ts';
 import { clusterSchema, clusterSchemaPath } from '../../dev/docs/cluster-schema.ts';
-import { isKnownLimitation } from '../../harness/results/guarantees.ts';
+import { isKnownLimitation } from '../../harness/parts/guarantees.ts';
 import { withProgramDir } from '../../harness/systems/program-dir.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';
 import { plansOf, runtimesFor } from '../../harness/systems/validate-target.ts';

@@ -7,6 +7,7 @@ import { getOrInsert } from '../../checkers/group-by.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { locationOf, reasonOf } from '../../harness/diagnostics/error-location.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
+import { upgradedSpecsOf } from '../../harness/parts/versions.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
 import { debugging } from '../../harness/run/step-limit.ts';
 import { setSecretNames } from '../../harness/secrets/credential-names.ts';
@@ -14,7 +15,6 @@ import { clusterFileName, isClusterFile } from '../../harness/spec/cluster-file-
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { unnamedStack } from '../../harness/systems/stack.ts';
-import { upgradedSpecsOf } from '../../harness/systems/versions.ts';
 import { exampleHint } from '../example-hint.ts';
 import type { Freshness } from '../inputs/shared-inputs.ts';
 import { withStack } from '../inputs/stack-target.ts';

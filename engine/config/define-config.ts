@@ -1,13 +1,13 @@
 /** Defines and validates the contents of ftest.config.ts. */
 
 import type { Model } from '../../checkers/models/model.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { asJson, isRecord, namePattern } from '../../harness/diagnostics/definition-checks.ts';
 import { orList, unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import type { Nemesis, Workload } from '../../harness/parts/test-parts.ts';
 import type { SecretNames } from '../../harness/secrets/credential-names.ts';
 import { targetWithBothNames } from '../../harness/spec/former-names.ts';
 import { replaceableParts } from '../../harness/spec/replaceable-parts.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import type { AnySystem } from '../../harness/systems/server-definition.ts';
 import type { ClusterDefinition } from '../../harness/systems/validate-cluster.ts';
 import type { TargetDefinition } from '../../harness/systems/validate-target.ts';

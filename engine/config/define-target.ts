@@ -1,11 +1,11 @@
 /** The `define` functions for targets, which validate names against the known workloads, checkers, and faults. */
 
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import type { Workload } from '../../harness/parts/test-parts.ts';
-import { scenarioService } from '../../harness/scenarios/scenario.ts';
 import { faultNames } from '../../harness/spec/fault.ts';
 import { type Defined, targetWithBothNames } from '../../harness/spec/former-names.ts';
-import { defaultSpec, nodeIdsOf, SpecError } from '../../harness/spec/spec.ts';
+import { defaultSpec, nodeIdsOf, scenarioService } from '../../harness/spec/spec.ts';
 import type { ExternalCluster, FaultDefinitions } from '../../harness/systems/external-cluster.ts';
 import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
 import { completeStack, type StackDefinition } from '../../harness/systems/stack.ts';

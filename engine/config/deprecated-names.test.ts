@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
-import { nemesisPartsWithBothNames } from '../../harness/spec/former-names.ts';
+import { nemesisPartsWithBothNames } from '../../harness/parts/test-parts.ts';
 import { clientsFindNodes } from '../../harness/systems/server-definition.ts';
 import {
   defineCluster,

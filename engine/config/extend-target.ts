@@ -1,8 +1,8 @@
 /** Derives a custom target from another one, usually a built-in one. */
 
 import { resolve } from 'node:path';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { type Defined, targetWithBothNames, withBothNames } from '../../harness/spec/former-names.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import { withProgramDir } from '../../harness/systems/program-dir.ts';
 import type { ContainerPlan, ContainerSystem, Placement, PlanInput } from '../../harness/systems/server-definition.ts';
 import type { TargetDefinition } from '../../harness/systems/validate-target.ts';

@@ -2,9 +2,9 @@
 
 import { Exploration } from '../../explore/exploration.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { withBothNames } from '../../harness/spec/former-names.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import { receiveBroadcasts } from '../../harness/support/broadcast.ts';
 import { testsCluster } from '../../harness/systems/target-kind.ts';
 import type { Body } from '../../node-contract/message.ts';

@@ -2,10 +2,10 @@
 
 import type { InconclusiveRun } from '../../explore/runs/job.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
-import { guaranteesOf } from '../../harness/results/guarantees.ts';
+import { guaranteesOf } from '../../harness/parts/guarantees.ts';
+import { versionOf } from '../../harness/parts/versions.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
-import { versionOf } from '../../harness/systems/versions.ts';
 
 /** Returns the exception that the target documents for the violated guarantee under the run's options, if there is one. */
 export function limitationOf(

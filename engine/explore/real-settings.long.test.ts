@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { specOfCommand } from '../../cli/testing/spec-of.ts';
 import { sampled } from '../../dev/testing/cases.ts';
 import { chooseRealRun } from '../../explore/space/real-settings.ts';
-import { isKnownLimitation } from '../../harness/results/guarantees.ts';
+import { isKnownLimitation } from '../../harness/parts/guarantees.ts';
 import { reproduceCommand } from '../../harness/results/results.ts';
 import { resolveTest } from '../../harness/run/resolved-test.ts';
 import { beginsFault } from '../../harness/spec/fault.ts';

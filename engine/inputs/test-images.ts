@@ -1,5 +1,6 @@
 /** Gives a test's target the unpacked images that the simulator runs. */
 import { specOptions } from '../../harness/options/spec-options.ts';
+import { upgradedSpecsOf } from '../../harness/parts/versions.ts';
 import type { Announce } from '../../harness/run/interfaces.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
@@ -14,7 +15,6 @@ import type { ContainerPlan, ContainerSystem } from '../../harness/systems/serve
 import { withKind } from '../../harness/systems/target-kind.ts';
 import type { UnpackedImage } from '../../harness/systems/unpacked-image.ts';
 import { plansOf } from '../../harness/systems/validate-target.ts';
-import { upgradedSpecsOf } from '../../harness/systems/versions.ts';
 import type { StackSystem } from '../../runtime/compose/stack.ts';
 import { findProgram } from '../../runtime/installed.ts';
 import type { ImageFinder } from './image-finder.ts';

@@ -1,7 +1,7 @@
 /** Validates the options that a program passes to the library, with the parsers of the command line. */
 
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { editDistance, orList } from '../../harness/diagnostics/did-you-mean.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import type { CommandName } from '../command-names.ts';
 import { type GivenOptions, type Option, optionsOf } from './table.ts';
 

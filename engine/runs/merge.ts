@@ -1,8 +1,8 @@
 /** `merge`: combines the results of shards, as if one machine had done all runs. */
 import { existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import type { Results, RunsResults } from '../../harness/results/results.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import { History } from '../../history/history.ts';
 import { readHistory } from '../../history/read.ts';
 import { readRun } from '../../reports/store/recorded-run.ts';

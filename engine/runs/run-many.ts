@@ -1,13 +1,14 @@
 /** `runMany`: one test with many seeds. The first run that fails is stored with a report; runs that pass are not. */
 
 import { availableParallelism } from 'node:os';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import { mayShareBoot } from '../../harness/results/boot-plan.ts';
 import { type Results, type RunsResults, reproduceCommand } from '../../harness/results/results.ts';
 import { asViolation, isSuspect } from '../../harness/results/scenario-errors.ts';
 import { ScenarioRuns } from '../../harness/results/scenario-runs.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
-import { SpecError, type TestSpec } from '../../harness/spec/spec.ts';
+import { type TestSpec } from '../../harness/spec/spec.ts';
 import { receiveBroadcasts } from '../../harness/support/broadcast.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
@@ -17,13 +18,14 @@ import { withCheckpoints } from '../simulator/checkpoints.ts';
 import { withRestarts } from '../simulator/restarts.ts';
 import type { Subject } from '../spec/parts.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
+import { readShard } from '../spec/seed-range.ts';
 import type { TestedRun } from './perform.ts';
 import { emitWarnings, type ManyRunsField, type ProgramRunSpec, type RunOptions } from './run.ts';
 import { type RunPool, startRunPool } from './run-pool.ts';
 import { RunSeries } from './run-series.ts';
 import { RunsSum, reportedToJunit, writeRunsJunit } from './runs-results.ts';
 import { inSeedOrder, type SeedRunner, type SeedTally, searchSeeds, TimeBox } from './seed-search.ts';
-import { readShard, type ShardResults, storeShard } from './shard.ts';
+import { type ShardResults, storeShard } from './shard.ts';
 import { explainerOfWholeRun, type InMemoryRun, performInMemory, rerunStored } from './stored-run.ts';
 import { runUnstored } from './unstored-run.ts';
 import { checkStore, checkWritable } from './writable.ts';

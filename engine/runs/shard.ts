@@ -2,6 +2,7 @@
  * `--shard 2/4` runs the second quarter of the seeds. A shard writes its results to a file in its store, and
  * `ftest merge` combines them.
  */
+
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,19 +10,8 @@ import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { type Results, type RunsResults, resultsWithBothNames } from '../../harness/results/results.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { displayList } from '../../history/display.ts';
+import type { Shard } from '../spec/seed-range.ts';
 import { filesBelow } from './files-below.ts';
-
-/** One of several parts of the runs. */
-export interface Shard {
-  /** Starts at 1. */
-  readonly number: number;
-  readonly of: number;
-}
-
-export function readShard(text: `${number}/${number}`): Shard {
-  const [number, of] = text.split('/').map(Number) as [number, number];
-  return { number, of };
-}
 
 /** The data that `merge` needs to reconstruct the result of an unsharded run. */
 export interface ShardRecord extends Shard {
@@ -39,13 +29,6 @@ export interface ShardRecord extends Shard {
 /** The result of `runMany` with `shard`. */
 export interface ShardResults extends RunsResults {
   readonly shard: ShardRecord;
-}
-
-/** Returns a shard's consecutive seeds. The sizes of shards differ by at most one. */
-export function partOf({ number, of }: Shard, first: number, runs: number): { first: number; runs: number } {
-  const begin = Math.floor(((number - 1) * runs) / of);
-  const end = Math.floor((number * runs) / of);
-  return { first: first + begin, runs: end - begin };
 }
 
 /**

@@ -1,8 +1,9 @@
 /** The messages between a thread and the worker that simulates Node.js programs for it. */
 
 import type { ScenarioCounts } from '../../harness/results/activity.ts';
+import type { Execution, NodeChange } from '../../harness/results/execution.ts';
 import type { ExecutableReport, FunctionRequest } from '../../harness/results/function-coverage.ts';
-import type { Execution, LineCoverage, NodeChange, Session } from '../../harness/run/interfaces.ts';
+import type { LineCoverage, Session } from '../../harness/run/interfaces.ts';
 import type { PackedError } from '../../harness/run/worker-pool.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { Op } from '../../history/op.ts';

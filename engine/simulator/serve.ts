@@ -1,7 +1,8 @@
 /** The work of the thread that simulates programs. It resolves each spec itself and streams the journal back. */
 
 import { parentPort, workerData } from 'node:worker_threads';
-import type { Execution, Journal } from '../../harness/run/interfaces.ts';
+import type { Execution } from '../../harness/results/execution.ts';
+import type { Journal } from '../../harness/run/interfaces.ts';
 import { resolveTest } from '../../harness/run/resolved-test.ts';
 import { interpret } from '../../harness/run/run.ts';
 import { packError } from '../../harness/run/worker-pool.ts';

@@ -2,17 +2,16 @@
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { BadInput, SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { orList, unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { specOptionTypes, withOptions } from '../../harness/options/spec-options.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
-import { scenarioService } from '../../harness/scenarios/scenario.ts';
 import {
   defaultNemesisIntervalMs,
   defaultSpec,
   type ProgramSpec,
   type RuntimeName,
-  SpecError,
+  scenarioService,
   type TestSpec,
 } from '../../harness/spec/spec.ts';
 import { programDefaults, programSystem } from '../../harness/systems/program-system.ts';

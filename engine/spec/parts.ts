@@ -1,12 +1,13 @@
 /** Targets, workloads, and nemeses, which a program may pass by name or by value. */
 
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import { type OptionValues, specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import type { Nemesis, Workload } from '../../harness/parts/test-parts.ts';
 import type { CustomParts } from '../../harness/run/custom-parts.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
 import { checkUnmasked } from '../../harness/secrets/spec-secrets.ts';
-import { SpecError, type TestSpec } from '../../harness/spec/spec.ts';
+import { type TestSpec } from '../../harness/spec/spec.ts';
 import type { ExternalCluster } from '../../harness/systems/external-cluster.ts';
 import type { AnySystem, ContainerSystem } from '../../harness/systems/server-definition.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';

@@ -3,9 +3,12 @@
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { readAudit } from '../../application/sql/audit-file.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { withDefaultOptions } from '../../harness/options/spec-options.ts';
+import { type Test } from '../../harness/parts/test.ts';
+import { withVersion } from '../../harness/parts/versions.ts';
 import type { CustomParts } from '../../harness/run/custom-parts.ts';
-import { type Registry, resolveTest, type Test } from '../../harness/run/resolved-test.ts';
+import { type Registry, resolveTest } from '../../harness/run/resolved-test.ts';
 import { commandWorkload, scenarioTimeLimitMs } from '../../harness/scenarios/scenario.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { clusterFileName, isClusterFile } from '../../harness/spec/cluster-file-name.ts';
@@ -13,7 +16,6 @@ import {
   defaultNemesisIntervalMs,
   type ProgramSpec,
   type ScheduleSpec,
-  SpecError,
   type TestSpec,
 } from '../../harness/spec/spec.ts';
 import { allDescriptors, anyTitleOf } from '../../harness/systems/databases.ts';
@@ -23,7 +25,6 @@ import { defaultNodeCountOf } from '../../harness/systems/server-definition.ts';
 import { recordedVariables, unnamedStack } from '../../harness/systems/stack.ts';
 import { type RegisteredSystem, type TestedSystem, withKind } from '../../harness/systems/target-kind.ts';
 import { firstPlan, runtimesFor } from '../../harness/systems/validate-target.ts';
-import { withVersion } from '../../harness/systems/versions.ts';
 import { nemeses } from '../../nemesis/index.ts';
 import type { RequestSource } from '../../races/model/request-source.ts';
 import { workloads } from '../../workloads/index.ts';

@@ -1,8 +1,9 @@
 /** The seeds that a command runs, according to `seed`, `runs`, `forMs`, and `shard`. */
-import { SpecError, seedMax } from '../../harness/spec/spec.ts';
+
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
+import { seedMax } from '../../harness/spec/spec.ts';
 import { runsMax } from '../options/command-options.ts';
 import type { GivenOptions } from '../options/table.ts';
-import { partOf, readShard } from '../runs/shard.ts';
 
 /** The seeds first, first + 1, …, first + runs - 1. */
 export interface RequestedSeeds {
@@ -37,4 +38,23 @@ export function requestedSeeds({ seed, runs: requestedRuns, forMs, shard, strict
   const part = partOf(readShard(shard), seed, runs);
   if (part.runs > 0) return part;
   throw SpecError.conflict(`--shard ${shard} is empty, because there are more shards than --runs ${runs}`);
+}
+
+/** One of several parts of the runs. */
+export interface Shard {
+  /** Starts at 1. */
+  readonly number: number;
+  readonly of: number;
+}
+
+export function readShard(text: `${number}/${number}`): Shard {
+  const [number, of] = text.split('/').map(Number) as [number, number];
+  return { number, of };
+}
+
+/** Returns a shard's consecutive seeds. The sizes of shards differ by at most one. */
+export function partOf({ number, of }: Shard, first: number, runs: number): { first: number; runs: number } {
+  const begin = Math.floor(((number - 1) * runs) / of);
+  const end = Math.floor((number * runs) / of);
+  return { first: first + begin, runs: end - begin };
 }

@@ -1,7 +1,7 @@
 /** Lists the services of a Compose stack that clients could call, for `ftest init`. */
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { SpecError } from '../../harness/spec/spec.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { declaredPorts, type Service } from '../../runtime/compose/project.ts';
 
 export interface StackServices {

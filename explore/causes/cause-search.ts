@@ -16,8 +16,8 @@ import {
   touches,
 } from '../../application/causes/statements.ts';
 import type { ApplicationStep, Cause } from '../../harness/explanations/application-trace.ts';
+import { type ChangedRun, inconclusive } from '../../harness/explanations/application-trace.ts';
 import type { Intervention } from '../../harness/spec/intervention.ts';
-import { type ChangedRun, inconclusive } from '../../harness/spec/intervention.ts';
 import { bisectFaults } from './bisection.ts';
 import { type SuspectedConflict, suspectedConflicts } from './suspected-conflicts.ts';
 

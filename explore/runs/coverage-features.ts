@@ -1,7 +1,7 @@
 /** Coverage features: strings that describe what a run reached. Runs with the same features count as equivalent. */
 
+import type { NodeChange } from '../../harness/results/execution.ts';
 import type { Results } from '../../harness/results/results.ts';
-import type { NodeChange } from '../../harness/run/interfaces.ts';
 import { beginsFault } from '../../harness/spec/fault.ts';
 import { randomStream } from '../../harness/support/random.ts';
 import type { Op, Process } from '../../history/op.ts';

@@ -1,5 +1,5 @@
 /** Detects nondeterministic nodes. A run can be replayed only if the seed determines everything that the nodes do. */
-import type { NativeTranscript } from '../../harness/run/interfaces.ts';
+import type { NativeTranscript } from '../../harness/results/execution.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { leaks } from '../../harness/systems/native-leaks.ts';
 import { displayTime, displayValue } from '../../history/display.ts';

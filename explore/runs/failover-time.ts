@@ -1,6 +1,6 @@
 import { lineOfHeal } from '../../checkers/properties/phases.ts';
 import { quantilesOf } from '../../checkers/properties/quantiles.ts';
-import type { NodeChange } from '../../harness/run/interfaces.ts';
+import type { NodeChange } from '../../harness/results/execution.ts';
 import { beginsFault, isFaultOp } from '../../harness/spec/fault.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { type History, okCode } from '../../history/history.ts';

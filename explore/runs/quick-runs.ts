@@ -4,9 +4,11 @@
  * be confirmed by a full run with the same seed, which begins with exactly the same steps and ops.
  */
 import { checkSafely, type Validity, worst } from '../../checkers/checker.ts';
+import { type Test } from '../../harness/parts/test.ts';
+import type { Execution } from '../../harness/results/execution.ts';
 import type { Results } from '../../harness/results/results.ts';
-import type { Execution, Journal } from '../../harness/run/interfaces.ts';
-import { type Registry, resolveTest, type Test } from '../../harness/run/resolved-test.ts';
+import type { Journal } from '../../harness/run/interfaces.ts';
+import { type Registry, resolveTest } from '../../harness/run/resolved-test.ts';
 import { interpret } from '../../harness/run/run.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { type History, HistoryBuilder } from '../../history/history.ts';

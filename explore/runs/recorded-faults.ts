@@ -3,7 +3,7 @@
  * hit only the leader, or the node at a trigger, is written with a selector.
  */
 
-import type { NodeChange } from '../../harness/run/interfaces.ts';
+import type { NodeChange } from '../../harness/results/execution.ts';
 import { FaultPeriod } from '../../harness/scenarios/fault-period.ts';
 import { isScenarioFault, outlastsTimeLimit } from '../../harness/scenarios/scenario.ts';
 import { writeInjectedFault } from '../../harness/schedule/fault-syntax.ts';

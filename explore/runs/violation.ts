@@ -5,8 +5,8 @@ import type { Finding } from '../../checkers/properties/findings.ts';
 import type { RecoveryVerdict } from '../../checkers/properties/recovery.ts';
 import type { AssertionsVerdict } from '../../harness/results/assertions.ts';
 import { errorsChecker, kindOfError } from '../../harness/results/errors-without-faults.ts';
+import type { NodeExit } from '../../harness/results/execution.ts';
 import type { Headline, Results } from '../../harness/results/results.ts';
-import type { NodeExit } from '../../harness/run/interfaces.ts';
 import { startUpChecker } from '../../harness/run/start-up.ts';
 
 /** A violation that `explore` found. */

@@ -4,9 +4,10 @@
  */
 
 import { type OptionField, type OptionValues, specOptions } from '../../harness/options/spec-options.ts';
+import { type Test } from '../../harness/parts/test.ts';
 import { isSearched } from '../../harness/parts/test-parts.ts';
 import type { Runtime } from '../../harness/run/interfaces.ts';
-import { type Registry, resolveTest, type Test } from '../../harness/run/resolved-test.ts';
+import { type Registry, resolveTest } from '../../harness/run/resolved-test.ts';
 import { faultNames } from '../../harness/spec/fault.ts';
 import { defaultNemesisIntervalMs, type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
 import type { Random } from '../../harness/support/random.ts';

@@ -14,6 +14,7 @@ import {
 } from '../../harness/options/spec-options.ts';
 import { pauseBetweenRoundsMs } from '../../harness/parts/recovery-phases.ts';
 import { isSearched, type Nemesis, type Setting, type Workload } from '../../harness/parts/test-parts.ts';
+import { versionOf } from '../../harness/parts/versions.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
 import { episodesOf, isFaultEntry, withEpisodes } from '../../harness/schedule/episodes/episode-syntax.ts';
 import { nodeIdsOf, type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
@@ -22,7 +23,6 @@ import { replicasOf } from '../../harness/systems/replicas.ts';
 import { operationsOf } from '../../harness/systems/server-definition.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { processesOf } from '../../harness/systems/validate-target.ts';
-import { versionOf } from '../../harness/systems/versions.ts';
 import {
   type Guarantee,
   type TargetOption,

@@ -1,7 +1,7 @@
 /** Decides which faults a search may inject, so that a violation is a bug and not a known limitation. */
 
+import { isKnownLimitation } from '../../harness/parts/guarantees.ts';
 import type { Nemesis } from '../../harness/parts/test-parts.ts';
-import { isKnownLimitation } from '../../harness/results/guarantees.ts';
 import { beginsFault } from '../../harness/spec/fault.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import type { Guarantee } from '../../node-contract/system.ts';

@@ -3,12 +3,12 @@
  * stale in a partition must still keep its writes, however. Some runs therefore use only the workloads that tolerate the most faults.
  */
 
+import { isKnownLimitation } from '../../harness/parts/guarantees.ts';
 import type { Nemesis, Setting, Workload } from '../../harness/parts/test-parts.ts';
-import { isKnownLimitation } from '../../harness/results/guarantees.ts';
+import { versionOf } from '../../harness/parts/versions.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { unlessRejected } from '../../harness/spec/spec.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
-import { versionOf } from '../../harness/systems/versions.ts';
 import type { SearchSpace } from './settings.ts';
 import { tolerates } from './tolerance.ts';
 

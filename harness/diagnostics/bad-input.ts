@@ -50,3 +50,8 @@ export class BadInput extends Error {
     this.code = options?.code ?? 'bad-input';
   }
 }
+
+/** Thrown for a test or definition that cannot be run. The command line exits with 254. Programs should test `code`. */
+export class SpecError extends BadInput {
+  override readonly name = 'SpecError';
+}

@@ -1,5 +1,5 @@
 /** Validates a user's definition when it is loaded, instead of in the middle of a run. */
-import { SpecError } from '../spec/spec.ts';
+import { SpecError } from './bad-input.ts';
 import { unknownName } from './did-you-mean.ts';
 
 type FieldType = 'a function' | 'an array' | 'a number';

@@ -4,8 +4,7 @@
  */
 import { displayText, truncate } from '../../history/display.ts';
 import type { FailedStart } from '../../races/model/harvest/suite-server.ts';
-import { SpecError } from '../spec/spec.ts';
-import { BadInput } from './bad-input.ts';
+import { BadInput, SpecError } from './bad-input.ts';
 import { locationOf, reasonOf } from './error-location.ts';
 
 /** A failure of something that a runtime depends on, such as a server that does not start. */

@@ -1,4 +1,4 @@
-import { SpecError } from '../spec/spec.ts';
+import { SpecError } from './bad-input.ts';
 
 /** Thrown if the simulator for Node.js refuses something that works under the supervisor. Commands then start again there. */
 export class SupervisorNeeded extends SpecError {

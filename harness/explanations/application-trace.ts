@@ -1,18 +1,7 @@
 /** The steps of an application's failing run, and their cause. In results, credentials are masked, but nothing is escaped. */
 
-import type { Verb } from '../../application/statements/footprint.ts';
-import type { DecodedRequest, StatementResult } from '../recording/decoded-request.ts';
-/** A line of a program that was running or waiting when a step was issued. */
-export interface CallingFrame {
-  /** A line such as `src/orders.ts:41`, relative to the project. A sqlcommenter tag may give only a name. */
-  readonly location?: string;
-  /** The name of the function. */
-  readonly name?: string;
-  /** Set if the line belongs to a framework or another dependency. */
-  readonly isLibrary?: true;
-  /** Set if a cause leaves out frames between the previous one and this one. */
-  readonly followsGap?: true;
-}
+import type { DecodedRequest, StatementResult, Verb } from '../recording/decoded-request.ts';
+import type { CallingFrame, ResultRows } from '../recording/program-steps.ts';
 
 /** An event in the run of an application. */
 export interface ApplicationStep {
@@ -83,16 +72,6 @@ export interface ApplicationStep {
   readonly frames?: readonly CallingFrame[];
 }
 
-/** The start of a statement's result. */
-export interface ResultRows {
-  /** The names of the columns. */
-  readonly columns: readonly string[];
-  /** The values of at most 20 rows, as text. */
-  readonly values: readonly (readonly string[])[];
-  /** The number of all rows. */
-  readonly count: number;
-}
-
 /** A well-known kind of bug. */
 export type BugPattern = 'lost-update' | 'check-before-insert' | 'write-skew' | 'writes-without-transaction';
 
@@ -139,3 +118,12 @@ export interface ApplicationTrace {
 
 /** Returns the letter by which sentences refer to a step of a cause. */
 export const letterOf = (position: number): string => String.fromCharCode('a'.charCodeAt(0) + position);
+
+/** The result of a changed run. It may be neither, as when the run is unknown or fails another check. */
+export interface ChangedRun {
+  readonly hasPassed: boolean;
+  readonly hasFailed: boolean;
+  readonly steps: readonly ApplicationStep[];
+}
+
+export const inconclusive: ChangedRun = { hasPassed: false, hasFailed: false, steps: [] };

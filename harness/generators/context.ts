@@ -5,9 +5,17 @@
 
 import { characteristicFaults, type RequestedNemesis } from '../../checkers/properties/faults.ts';
 import type { Process } from '../../history/op.ts';
-import type { InterpreterOptions } from '../run/interpreter.ts';
 import { type Random, randomStream } from '../support/random.ts';
 import type { ClusterView, Context, OpDraft, Thread } from './generator.ts';
+
+export interface ContextOptions {
+  readonly concurrency: number;
+  readonly nodeIds: readonly string[];
+  readonly seed: number;
+  readonly view: ClusterView;
+  /** The requested nemeses. */
+  readonly nemeses?: readonly RequestedNemesis[] | undefined;
+}
 
 export class RunContext implements Context {
   time = 0;
@@ -29,7 +37,7 @@ export class RunContext implements Context {
   /** Incremented whenever a thread becomes busy or free. Narrowed contexts use it to invalidate their caches. */
   changes = 0;
 
-  constructor(options: Pick<InterpreterOptions, 'concurrency' | 'nodeIds' | 'seed' | 'view' | 'nemeses'>) {
+  constructor(options: ContextOptions) {
     const clients = Array.from({ length: options.concurrency }, (_, thread) => thread);
     this.threads = [...clients, 'nemesis'];
     this.nodeIds = options.nodeIds;

@@ -1,7 +1,7 @@
 /** The types of option values. Each one parses the text of a flag and validates the value of a library field. */
 import type { LatencyLimit } from '../../checkers/properties/thresholds.ts';
 import { nearMatches, orList } from '../../harness/diagnostics/did-you-mean.ts';
-import { SpecError } from '../spec/spec.ts';
+import { SpecError } from '../diagnostics/bad-input.ts';
 
 export interface ValueType<Value> {
   /** The type of the library field, with its unit, for errors and the reference page. */

@@ -3,6 +3,7 @@
 import type { Op } from '../../history/op.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { customService } from '../../node-contract/services/custom-service.ts';
+import { SpecError } from '../diagnostics/bad-input.ts';
 import { checkName } from '../diagnostics/definition-checks.ts';
 import {
   anyInOrder,
@@ -20,18 +21,13 @@ import { startingAt } from '../generators/starting-at.ts';
 import { askAgainAt, faultDraft, inversesOf, undoAll } from '../generators/undo-all.ts';
 import { specOptions } from '../options/spec-options.ts';
 import { FaultPeriod } from '../scenarios/fault-period.ts';
-import {
-  outlastsTimeLimit,
-  readInjected,
-  type Scenario,
-  type ScenarioStep,
-  scenarioService,
-} from '../scenarios/scenario.ts';
+import { outlastsTimeLimit, type Scenario, type ScenarioStep } from '../scenarios/scenario.ts';
 import { scenarioResult } from '../scenarios/scenario-result.ts';
 import { resolveSelectors } from '../schedule/fault-selectors.ts';
+import { readInjected } from '../schedule/fault-syntax.ts';
 import { capabilitiesOf } from '../spec/capabilities.ts';
 import { type FaultName, isFaultOp } from '../spec/fault.ts';
-import { nodeIdsOf, SpecError, type TestSpec } from '../spec/spec.ts';
+import { nodeIdsOf, scenarioService, type TestSpec } from '../spec/spec.ts';
 import type { Workload } from './test-parts.ts';
 
 /**

@@ -8,6 +8,7 @@ import type { Moment, Target, Trigger } from '../../node-contract/system.ts';
 import type { Context, Generator } from '../generators/generator.ts';
 import type { Scenario } from '../scenarios/scenario.ts';
 import type { FaultName } from '../spec/fault.ts';
+import { definitionWithBothNames, triggerWithBothNames } from '../spec/former-names.ts';
 import type { TestSpec } from '../spec/spec.ts';
 import type { RoleNodes } from '../systems/roles.ts';
 
@@ -149,4 +150,11 @@ export interface NemesisParts {
   readonly onlyAtTriggers?: boolean;
   /** @deprecated Use `onlyAtTriggers`. */
   readonly onlyAtMoments?: boolean;
+}
+
+/** Like `definitionWithBothNames`, including triggers. A complete trigger is not copied, so that duplicates are found. */
+export function nemesisPartsWithBothNames(parts: NemesisParts): NemesisParts {
+  const fields = definitionWithBothNames(parts);
+  const triggers = fields.triggers?.map((each) => ('condition' in each ? each : triggerWithBothNames(each)));
+  return triggers === undefined ? fields : { ...fields, triggers };
 }

@@ -62,3 +62,18 @@ export interface StatementResult {
   /** Set if the server has undone the writes of the transaction, or those since a savepoint. */
   readonly isRolledBack?: true;
 }
+
+/** The kind of a statement. A `call` runs code that ftest cannot see: a function, a procedure, a script, or another service. */
+export type Verb =
+  | 'select'
+  | 'insert'
+  | 'update'
+  | 'delete'
+  | 'merge'
+  | 'truncate'
+  | 'drop'
+  | 'call'
+  | 'begin'
+  | 'commit'
+  | 'rollback'
+  | 'other';

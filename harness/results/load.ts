@@ -2,8 +2,8 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import { lineOfHeal } from '../../checkers/properties/phases.ts';
 import type { History } from '../../history/history.ts';
-import type { Execution } from '../run/interfaces.ts';
 import type { TestSpec } from '../spec/spec.ts';
+import type { Execution } from './execution.ts';
 
 /** The load of a run in real time. */
 export interface Load {

@@ -4,9 +4,9 @@ import { unreachablePeriods } from '../../checkers/properties/majorities.ts';
 import { displayList, plural } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import { nsAsSeconds, nsPerMs } from '../../history/time-units.ts';
-import type { DiskExcuse, ExcusedExit, NodeChange, NodeExit } from '../run/interfaces.ts';
-import type { Test } from '../run/resolved-test.ts';
+import type { Test } from '../parts/test.ts';
 import { databaseOfNode } from '../systems/databases.ts';
+import type { DiskExcuse, ExcusedExit, NodeChange, NodeExit } from './execution.ts';
 import { quoteLog, quoteLogBriefly } from './log-tail.ts';
 
 /** A program needs some time to give up, and a database refuses queries for a while after it accepts connections. */

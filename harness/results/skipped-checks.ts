@@ -4,10 +4,10 @@ import type { Verdict } from '../../checkers/checker.ts';
 import { groupBy } from '../../checkers/group-by.ts';
 import type { ConvergenceVerdict } from '../../checkers/properties/convergence.ts';
 import { displayList } from '../../history/display.ts';
-import type { Execution } from '../run/interfaces.ts';
-import type { Test } from '../run/resolved-test.ts';
+import type { Test } from '../parts/test.ts';
 import { capabilitiesOf } from '../spec/capabilities.ts';
 import { clientNodesOf } from '../systems/roles.ts';
+import type { Execution } from './execution.ts';
 
 /** A check that the verdict does not cover. */
 export interface SkippedCheck {

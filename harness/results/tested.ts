@@ -3,9 +3,9 @@
 import { connectivityOf, isMajority } from '../../checkers/properties/majorities.ts';
 import { lineOfHeal, lineOfPhase } from '../../checkers/properties/phases.ts';
 import type { History } from '../../history/history.ts';
-import type { Execution, NodeChange } from '../run/interfaces.ts';
-import type { Test } from '../run/resolved-test.ts';
+import type { Test } from '../parts/test.ts';
 import { withBothNames } from '../spec/former-names.ts';
+import type { Execution, NodeChange } from './execution.ts';
 
 /** The situations that a run exercised, and its message cost. */
 export interface Tested {

@@ -8,33 +8,29 @@
  * - An op that times out is `info`, or `fail` if it is read-only. A late reply is ignored.
  * - Nemesis ops run one at a time and never time out. Both of their lines are `info`. A `phase` op is only recorded.
  */
-import { isInjectedFault, type RequestedNemesis } from '../../checkers/properties/faults.ts';
+
+import { isInjectedFault } from '../../checkers/properties/faults.ts';
 import type { Op, OpType, Process } from '../../history/op.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import type { Value } from '../../history/value.ts';
+import type { ContextOptions } from '../generators/context.ts';
 import { assignProcess, canStart, RunContext } from '../generators/context.ts';
-import type { ClusterView, Generator, OpDraft, Thread } from '../generators/generator.ts';
+import type { Generator, OpDraft, Thread } from '../generators/generator.ts';
 import { nothing } from '../generators/ops.ts';
 import type { Completion, Decider, Decision, Invocation } from './interfaces.ts';
 import type { LeaderFollowing } from './leader-following.ts';
 import type { Balancer } from './load-balancing.ts';
 
-export interface InterpreterOptions {
+export interface InterpreterOptions extends ContextOptions {
   readonly generator: Generator;
   /** The generator to switch to after an interrupt, normally the heal. Default: no more ops. */
   readonly interrupted?: Generator;
-  readonly concurrency: number;
-  readonly nodeIds: readonly string[];
   readonly opTimeoutMs: number;
   /** Whether ops of this kind are read-only, so that a timeout can be recorded as `fail`. */
   isRead(f: string): boolean;
-  readonly seed: number;
-  readonly view: ClusterView;
   /** Chooses the node for each op during the load. Without it, each thread uses its fixed node. */
   readonly balancer?: Balancer | undefined;
   readonly leaderFollowing?: LeaderFollowing | undefined;
-  /** The requested nemeses. */
-  readonly nemeses?: readonly RequestedNemesis[] | undefined;
   /** Receives the text of each `log` op. */
   onLog?(time: number, text: string): void;
 }

@@ -10,8 +10,8 @@ import { displayList } from '../../history/display.ts';
 import { type History, okCode } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import { isRefusal, isUnsupported } from '../../history/refusal.ts';
+import type { Test } from '../parts/test.ts';
 import { clientNodesOf } from '../systems/roles.ts';
-import type { Test } from './resolved-test.ts';
 
 const readRetryNs = 300e6;
 /** A refused write may count as unknown, which weakens the checks. */

@@ -9,8 +9,8 @@
 import { displayTime } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import type { Guarantee } from '../../node-contract/system.ts';
-import { isKnownLimitation } from '../results/guarantees.ts';
-import type { BrokenInvariant, TermPoll } from '../run/interfaces.ts';
+import { isKnownLimitation } from '../parts/guarantees.ts';
+import type { BrokenInvariant, TermPoll } from '../results/execution.ts';
 import { durabilityFaults, faultsWhere } from '../spec/fault.ts';
 
 const rules = {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
 import type { Op } from '../../history/op.ts';
-import { SpecError } from '../spec/spec.ts';
+import { SpecError } from '../diagnostics/bad-input.ts';
 import { toyRegistry, toySpec } from '../testing/fixture.ts';
 import { type Simulation, simulate, timetable } from '../testing/simulate.ts';
 import { resolveTest } from './resolved-test.ts';

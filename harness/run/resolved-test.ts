@@ -1,16 +1,18 @@
 /** Resolves the names in a `TestSpec` through a `Registry`, validates the result, and assembles the run. */
 
-import type { Checker } from '../../checkers/checker.ts';
 import { convergence } from '../../checkers/properties/convergence.ts';
 import { stats } from '../../checkers/properties/stats.ts';
 import type { Service, ServiceName } from '../../node-contract/service.ts';
-import type { Guarantee, Moment, NodeSystem, Trigger } from '../../node-contract/system.ts';
+import type { Moment, Trigger } from '../../node-contract/system.ts';
+import { SpecError } from '../diagnostics/bad-input.ts';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
-import type { Generator } from '../generators/generator.ts';
 import { observed } from '../generators/ops.ts';
 import { specOptions } from '../options/spec-options.ts';
 import { defineScenario } from '../parts/scenario-workload.ts';
-import type { Nemesis, Setting, Workload, WorkloadParts } from '../parts/test-parts.ts';
+import type { Test } from '../parts/test.ts';
+import type { Nemesis, Setting, Workload } from '../parts/test-parts.ts';
+import { nemesisPartsWithBothNames } from '../parts/test-parts.ts';
+import { versionOf, versionsOf, withVersion } from '../parts/versions.ts';
 import {
   asWarning,
   availabilityOf,
@@ -25,15 +27,14 @@ import {
 import type { Announce, Runtime } from '../run/interfaces.ts';
 import { healPhase, scheduledRun, wholeRun } from '../run/run-generator.ts';
 import { commandWorkload } from '../scenarios/scenario.ts';
-import { type ScheduledHold, scheduledHoldsOf } from '../schedule/hold-syntax.ts';
+import { scheduledHoldsOf } from '../schedule/hold-syntax.ts';
 import { scheduledOps } from '../schedule/op-syntax.ts';
 import { scheduledFaults } from '../schedule/scheduled-faults.ts';
 import { registerEnvironment } from '../secrets/secrets.ts';
 import { checkUnmasked, registerSecretsOf } from '../secrets/spec-secrets.ts';
 import { capabilitiesOf } from '../spec/capabilities.ts';
-import type { FaultName } from '../spec/fault.ts';
-import { nemesisPartsWithBothNames, triggerWithBothNames, withBothNames } from '../spec/former-names.ts';
-import { nodeIdsOf, type RuntimeName, SpecError, type TestSpec } from '../spec/spec.ts';
+import { triggerWithBothNames, withBothNames } from '../spec/former-names.ts';
+import { nodeIdsOf, type RuntimeName, type TestSpec } from '../spec/spec.ts';
 import { checkDisposable } from '../systems/external-cluster.ts';
 import { programSystem } from '../systems/program-system.ts';
 import { rolesOf, withNodeNames } from '../systems/roles.ts';
@@ -41,7 +42,6 @@ import { operationsOf } from '../systems/server-definition.ts';
 import { serverTriggersOf, triggersInOptions } from '../systems/server-triggers.ts';
 import type { RegisteredSystem, TestedSystem } from '../systems/target-kind.ts';
 import { processesOf } from '../systems/validate-target.ts';
-import { type Version, versionOf, versionsOf, withVersion } from '../systems/versions.ts';
 import { templateWarnings } from './template-warnings.ts';
 import { checkCombination, checkNumbers } from './validate-spec.ts';
 
@@ -52,34 +52,6 @@ export interface Registry {
   readonly workloads: ReadonlyMap<string, Workload>;
   readonly nemeses: ReadonlyMap<string, Nemesis>;
   readonly runtimes: ReadonlyMap<RuntimeName, (announce?: Announce) => Promise<Runtime>>;
-}
-
-/** A spec with all of its names resolved, ready to run. */
-export interface Test extends Setting, Version {
-  /** The triggers that the nemeses wait for. */
-  readonly triggers?: readonly Trigger[];
-  readonly system: TestedSystem;
-  /** The guarantees of each version that nodes may be upgraded to. Absent without upgrades. */
-  readonly laterGuarantees?: readonly (readonly Guarantee[])[];
-  readonly service: Service;
-  readonly scenario?: Workload['scenario'];
-  readonly keepsToNode?: true;
-  /** Warnings that the target or the scenario is the unedited sample code of `init`. */
-  readonly templateWarnings?: readonly string[];
-  /** The holds of the schedule. Absent if it has none. */
-  readonly holds?: readonly ScheduledHold[];
-  readonly greeting?: WorkloadParts['greeting'];
-  /** The whole run: load and faults, heal, recovery, and final reads. */
-  readonly generator: Generator;
-  /** The heal, which still runs after an interrupt. */
-  readonly interrupted?: Generator;
-  /** Every fault that the nemeses may inject. */
-  readonly faults?: readonly FaultName[];
-  /** The requested nemeses for which the cluster is large enough. */
-  readonly nemeses?: readonly Nemesis[];
-  /** The reasons why requested faults may not be injected, one clause each. */
-  readonly faultObstacles?: readonly string[];
-  readonly checkers: readonly Checker[];
 }
 
 /**
@@ -224,10 +196,4 @@ function lookUp<Name extends string, Item>(kind: string, name: Name, items: Read
   const item = items.get(name);
   if (item === undefined) throw SpecError.unknownName(unknownName(kind, name, items.keys()));
   return item;
-}
-
-/** Returns the test's target as a state machine. Throws if it is another kind of target. */
-export function nodeSystemOf({ system }: Pick<Test, 'system'>): NodeSystem {
-  if (system.kind === 'state-machine') return system;
-  throw new Error(`${system.name} is not a state machine, so this runtime cannot host it`);
 }

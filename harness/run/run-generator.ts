@@ -1,16 +1,17 @@
+import { SpecError } from '../diagnostics/bad-input.ts';
 import * as gen from '../generators/combinators.ts';
 import type { Generator } from '../generators/generator.ts';
 import { specOptions } from '../options/spec-options.ts';
 import { withRecovery } from '../parts/recovery-phases.ts';
+import type { Test } from '../parts/test.ts';
 import type { NemesisParts, WorkloadParts } from '../parts/test-parts.ts';
 import { episodeGenerator } from '../schedule/episodes/episode-generator.ts';
 import { episodesOf } from '../schedule/episodes/episode-syntax.ts';
 import { addedOps } from '../schedule/op-syntax.ts';
 import { isAskStep } from '../schedule/step-syntax.ts';
-import { hasFaults, SpecError, type TestSpec } from '../spec/spec.ts';
+import { hasFaults, type TestSpec } from '../spec/spec.ts';
 import { programRecoveryMs } from '../systems/program-system.ts';
 import { recoveryMsOf } from '../systems/server-definition.ts';
-import type { Test } from './resolved-test.ts';
 
 export function wholeRun(
   test: Pick<Test, 'spec' | 'system' | 'service'>,

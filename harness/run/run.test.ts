@@ -4,9 +4,10 @@ import type { Checker } from '../../checkers/checker.ts';
 import { errorWith, mentioning } from '../../dev/testing/error-with.ts';
 import { encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
-import { SpecError } from '../spec/spec.ts';
+import { SpecError } from '../diagnostics/bad-input.ts';
+import type { Execution } from '../results/execution.ts';
 import { type ToyRuntime, toyRegistry, toyRuntime, toySpec } from '../testing/fixture.ts';
-import type { Execution, Journal, Runtime } from './interfaces.ts';
+import type { Journal, Runtime } from './interfaces.ts';
 import { resolveTest } from './resolved-test.ts';
 import { runTest } from './run.ts';
 

@@ -8,13 +8,16 @@ import { type History, HistoryBuilder } from '../../history/history.ts';
 import { encodeHistory } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
 import { isRefusal } from '../../history/refusal.ts';
+import { SpecError } from '../diagnostics/bad-input.ts';
 import type { ApplicationTrace } from '../explanations/application-trace.ts';
 import type { ClusterView } from '../generators/generator.ts';
 import { specOptions } from '../options/spec-options.ts';
+import type { Test } from '../parts/test.ts';
 import type { LogBuffer } from '../recording/log-buffer.ts';
 import type { RecordedMessages } from '../recording/message-log.ts';
 import { checkAssertions } from '../results/assertions.ts';
 import { ErrorsWithoutFaults } from '../results/errors-without-faults.ts';
+import type { Execution, NativeTranscript, ProgramFailure, Quiescence } from '../results/execution.ts';
 import { quoteLog } from '../results/log-tail.ts';
 import { checkExits, withLastExit } from '../results/node-exits.ts';
 import { type Results, resultsOf } from '../results/results.ts';
@@ -22,24 +25,14 @@ import { withCoverage } from '../scenarios/coverage.ts';
 import { maskSecrets } from '../secrets/secrets.ts';
 import { capabilitiesOf } from '../spec/capabilities.ts';
 import { isFaultOp } from '../spec/fault.ts';
-import { SpecError } from '../spec/spec.ts';
 import { broadcast } from '../support/broadcast.ts';
 import { clientNodesOf } from '../systems/roles.ts';
 import { hasTriggerOn } from '../systems/server-triggers.ts';
-import type {
-  Decider,
-  Execution,
-  Journal,
-  NativeTranscript,
-  ProgramFailure,
-  Quiescence,
-  Runtime,
-} from './interfaces.ts';
+import type { Decider, Journal, Runtime } from './interfaces.ts';
 import { Interpreter } from './interpreter.ts';
 import { followersIn, leaderFollowingOf } from './leader-following.ts';
 import { balancerOf } from './load-balancing.ts';
 import { checkTerms, termInvariants } from './raft-terms.ts';
-import type { Test } from './resolved-test.ts';
 import { checkStart, executeConfirmingStart, startUpChecker } from './start-up.ts';
 
 /** The results of a run, together with its history. */

@@ -5,10 +5,11 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import { displayList } from '../../history/display.ts';
 import { NodeNotReady, RuntimeFailed } from '../diagnostics/failures.ts';
+import type { Test } from '../parts/test.ts';
+import type { Execution, StartFailure } from '../results/execution.ts';
 import { quoteLog } from '../results/log-tail.ts';
-import type { Execution, Runtime, Session, StartFailure } from './interfaces.ts';
+import type { Runtime, Session } from './interfaces.ts';
 import { unrecorded } from './memory-journal.ts';
-import type { Test } from './resolved-test.ts';
 
 /** The checker of a run whose nodes did not start. */
 export const startUpChecker = 'start-up';

@@ -1,10 +1,11 @@
 import type { Target } from '../../node-contract/system.ts';
+import { SpecError } from '../diagnostics/bad-input.ts';
 import { orList } from '../diagnostics/did-you-mean.ts';
 import { balanceOf, budgetOf, firstFlagSet, specOptions } from '../options/spec-options.ts';
 import type { Nemesis, Workload } from '../parts/test-parts.ts';
 import { commandWorkload } from '../scenarios/scenario.ts';
 import { capabilitiesOf, runtimesHosting } from '../spec/capabilities.ts';
-import { type RuntimeName, SpecError, type TestSpec } from '../spec/spec.ts';
+import { type RuntimeName, type TestSpec } from '../spec/spec.ts';
 import { checkHaproxy } from '../systems/haproxy.ts';
 import { namedImage } from '../systems/server-definition.ts';
 import { checkStack, testCommands } from '../systems/stack.ts';

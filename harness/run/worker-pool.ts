@@ -3,11 +3,10 @@
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import { getEnvironmentData, parentPort, setEnvironmentData, Worker } from 'node:worker_threads';
-import { BadInput, type BadInputCode } from '../diagnostics/bad-input.ts';
+import { BadInput, type BadInputCode, SpecError } from '../diagnostics/bad-input.ts';
 import { failureClasses, HarvestNotStarted, ProgramHung, WorkerEnded } from '../diagnostics/failures.ts';
 import { SupervisorNeeded } from '../diagnostics/supervisor-needed.ts';
 import { maskSecrets } from '../secrets/secrets.ts';
-import { SpecError } from '../spec/spec.ts';
 
 /** An error in the form in which it passes between threads. */
 export interface PackedError {

@@ -6,10 +6,9 @@
 
 import type { TrialReport } from '../../races/model/trial.ts';
 import { specOptions } from '../options/spec-options.ts';
-import { readTimedFault } from '../schedule/fault-syntax.ts';
 import { capabilitiesOf } from '../spec/capabilities.ts';
 import type { Fault } from '../spec/fault.ts';
-import { nodeIdsOf, type TestSpec } from '../spec/spec.ts';
+import type { TestSpec } from '../spec/spec.ts';
 import type { Random } from '../support/random.ts';
 import type { Mail, StandInCall } from '../systems/stand-ins.ts';
 import type { Hold, HoldOptions } from './hold.ts';
@@ -67,9 +66,6 @@ export interface ScenarioContext {
 
 /** A test that throws if the system breaks a rule. It runs once in each run, against a fresh system. */
 export type Scenario = (context: ScenarioContext) => unknown;
-
-/** The service of all scenarios, and the name of their ops and their checker. */
-export const scenarioService = 'scenario';
 
 /** The workload of a test with `--test`, and the name of the command's log. */
 export const commandWorkload = 'test-command';
@@ -132,10 +128,6 @@ export function outlastsTimeLimit(spec: TestSpec, hasPrepare = true): boolean {
   const { faultsUntil } = specOptions(spec);
   return faultsUntil === 'eventually' || (faultsUntil === 'auto' && hasPrepare);
 }
-
-/** Parses the argument of `inject`. Throws a `ScheduleSyntaxError`. */
-export const readInjected = (text: string, spec: TestSpec): Fault =>
-  readTimedFault(`at 0 s ${text}`, nodeIdsOf(spec), spec.roles).fault;
 
 /** Whether a scenario injected the fault. Schedules omit such faults, because the scenario injects them again. */
 export const isScenarioFault = (fault: Fault): boolean => 'byScenario' in fault;

@@ -9,9 +9,11 @@
  */
 
 import { nsPerS } from '../../history/time-units.ts';
+import { SpecError } from '../diagnostics/bad-input.ts';
 import { orList, unknownName } from '../diagnostics/did-you-mean.ts';
 import { type Fault, type FaultName, type FieldSyntax, faultWording, type Link, type Unit } from '../spec/fault.ts';
-import { SpecError } from '../spec/spec.ts';
+import type { TestSpec } from '../spec/spec.ts';
+import { nodeIdsOf } from '../spec/spec.ts';
 import { problemOfFault } from '../spec/validate-fault.ts';
 import { orUndefined } from '../support/or-undefined.ts';
 import { bareName, namedNodesOf, type RoleNodes, rolePrefix } from '../systems/roles.ts';
@@ -518,3 +520,7 @@ function sideOf(cut: readonly Link[], nodeIds: readonly string[]): readonly stri
   if (!isCompleteSplit || side.length === nodeIds.length) return undefined;
   return side.length * 2 <= nodeIds.length ? side : nodeIds.filter((node) => !side.includes(node));
 }
+
+/** Parses the argument of `inject`. Throws a `ScheduleSyntaxError`. */
+export const readInjected = (text: string, spec: TestSpec): Fault =>
+  readTimedFault(`at 0 s ${text}`, nodeIdsOf(spec), spec.roles).fault;

@@ -3,10 +3,11 @@
  * time, so that they mean the same with every seed.
  */
 
+import { SpecError } from '../diagnostics/bad-input.ts';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
 import { holdTimeoutMsMax, type RequestMatch, scenarioSender } from '../scenarios/hold.ts';
 import { capabilitiesOf } from '../spec/capabilities.ts';
-import { nodeIdsOf, SpecError, type TestSpec } from '../spec/spec.ts';
+import { nodeIdsOf, type TestSpec } from '../spec/spec.ts';
 import { namedNodesOf } from '../systems/roles.ts';
 import type { TestedSystem } from '../systems/target-kind.ts';
 import { readEntries, ScheduleSyntaxError } from './fault-syntax.ts';

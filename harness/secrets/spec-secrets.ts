@@ -1,6 +1,8 @@
 /** The secrets in a spec, which ftest neither stores nor prints. */
+
+import { SpecError } from '../diagnostics/bad-input.ts';
 import { flagOf, specOptions } from '../options/spec-options.ts';
-import { faultTextsOf, SpecError, type TestSpec } from '../spec/spec.ts';
+import { faultTextsOf, type TestSpec } from '../spec/spec.ts';
 import { maskSecrets, registerCommand, registerEnvironment, secretMask, withSecretsMasked } from './secrets.ts';
 
 const freeTextFlags = [flagOf('client'), flagOf('test'), flagOf('targetOption'), flagOf('upgradeTo')];

@@ -3,7 +3,6 @@
  * loading a runtime.
  */
 
-import type { TargetKind } from '../systems/target-kind.ts';
 import { type RuntimeName, runtimeNames } from './spec.ts';
 
 export interface Capabilities {
@@ -34,3 +33,6 @@ export const capabilitiesOf = (runtime: string): Capabilities =>
 /** The runtimes that can run this kind of target, the default first. */
 export const runtimesHosting = (kind: TargetKind): readonly RuntimeName[] =>
   runtimeNames.filter((name) => capabilities[name].hosts.includes(kind));
+
+/** The kinds of target. harness/systems/target-kind.ts derives them from definitions. */
+export type TargetKind = 'state-machine' | 'server' | 'existing-cluster' | 'program';

@@ -3,7 +3,6 @@
  * through this module on their way in, and results on their way out, so that both names work everywhere.
  */
 import type { Trigger } from '../../node-contract/system.ts';
-import type { NemesisParts } from '../parts/test-parts.ts';
 
 const formerNames = {
   guarantees: 'promises',
@@ -78,13 +77,6 @@ export function targetWithBothNames<T extends object>(target: T): Defined<T> {
   if (Array.isArray(triggers)) fields.triggers = triggers.map(triggerWithBothNames);
   if (Array.isArray(invariants)) fields.invariants = invariants.map(definitionWithBothNames);
   return definitionWithBothNames(fields) as Defined<T>;
-}
-
-/** Like `definitionWithBothNames`, including triggers. A complete trigger is not copied, so that duplicates are found. */
-export function nemesisPartsWithBothNames(parts: NemesisParts): NemesisParts {
-  const fields = definitionWithBothNames(parts);
-  const triggers = fields.triggers?.map((each) => ('condition' in each ? each : triggerWithBothNames(each)));
-  return triggers === undefined ? fields : { ...fields, triggers };
 }
 
 export function triggerWithBothNames(trigger: Trigger): Trigger {

@@ -1,5 +1,4 @@
 /** An intervention changes one thing in a simulated run, to see whether its failure depends on that. */
-import type { ApplicationStep } from '../explanations/application-trace.ts';
 
 /** Identifies a statement in any run that is the same up to that statement. */
 export interface StatementPlace {
@@ -41,12 +40,3 @@ export interface FewerFaults {
 }
 
 export type Intervention = Exclusion | FewerFaults;
-
-/** The result of a changed run. It may be neither, as when the run is unknown or fails another check. */
-export interface ChangedRun {
-  readonly hasPassed: boolean;
-  readonly hasFailed: boolean;
-  readonly steps: readonly ApplicationStep[];
-}
-
-export const inconclusive: ChangedRun = { hasPassed: false, hasFailed: false, steps: [] };

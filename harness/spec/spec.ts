@@ -1,7 +1,7 @@
 /** The JSON form of a test, as stored in test.json and sent to workers. */
 
 import type { Trial } from '../../races/model/trial.ts';
-import { BadInput } from '../diagnostics/bad-input.ts';
+import { SpecError } from '../diagnostics/bad-input.ts';
 import { orUndefined } from '../support/or-undefined.ts';
 import type { Intervention } from './intervention.ts';
 
@@ -159,14 +159,12 @@ export const nodeIdsOf = ({ nodes, nodeNames }: Pick<TestSpec, 'nodes' | 'nodeNa
 /** String literals are interned, so V8 compares them by address instead of character by character. */
 const internedIds = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6', 'n7', 'n8', 'n9'];
 
-/** Thrown for a test or definition that cannot be run. The command line exits with 254. Programs should test `code`. */
-export class SpecError extends BadInput {
-  override readonly name = 'SpecError';
-}
-
 /** Returns the result of `attempt`, or undefined if it throws a `SpecError`. */
 export const unlessRejected = <Result>(attempt: () => Result): Result | undefined => orUndefined(attempt, SpecError);
 
 /** Returns the nodes that `nodes` counts: all of them, or those of the first role. */
 export const countedNodesOf = (spec: Pick<TestSpec, 'nodes' | 'nodeNames'>): readonly string[] =>
   nodeIdsOf(spec).slice(0, spec.nodes);
+
+/** The service of all scenarios, and the name of their ops and their checker. */
+export const scenarioService = 'scenario';

@@ -1,4 +1,4 @@
-import { SpecError } from '../spec/spec.ts';
+import { SpecError } from '../diagnostics/bad-input.ts';
 
 /** Splits a command line into words. Quotes and backslashes work as in a shell; no other character is special. */
 export function splitWords(line: string): readonly string[] {

@@ -2,8 +2,9 @@
  * The definition of an existing cluster. ftest does not deploy it. The author lists the nodes, provides clients, and
  * says how to inject, undo, and detect each fault.
  */
+
+import { SpecError } from '../diagnostics/bad-input.ts';
 import { beginsFault, type FaultName, inverses } from '../spec/fault.ts';
-import { SpecError } from '../spec/spec.ts';
 import type { Endpoint, ThirdPartySystem } from './server-definition.ts';
 
 /**

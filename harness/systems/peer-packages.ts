@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { getOrInsert } from '../../checkers/group-by.ts';
 import manifest from '../../package.json' with { type: 'json' };
-import { SpecError } from '../spec/spec.ts';
+import { SpecError } from '../diagnostics/bad-input.ts';
 import { orUndefined } from '../support/or-undefined.ts';
 import { isOlder } from './version-numbers.ts';
 

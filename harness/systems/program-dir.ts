@@ -5,9 +5,10 @@
 
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, delimiter, dirname, isAbsolute, join, resolve } from 'node:path';
+import { SpecError } from '../diagnostics/bad-input.ts';
 import { orList } from '../diagnostics/did-you-mean.ts';
 import { firstFlagSet } from '../options/spec-options.ts';
-import { SpecError, type TestSpec } from '../spec/spec.ts';
+import { type TestSpec } from '../spec/spec.ts';
 import { databaseOfNode } from './databases.ts';
 import { type ContainerPlan, type ImageSource, type Placement, programDirOf } from './server-definition.ts';
 import type { TestedSystem } from './target-kind.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
-import { SpecError } from '../spec/spec.ts';
+import { SpecError } from '../diagnostics/bad-input.ts';
 import { reachAmong } from './reach.ts';
 
 const nodes = [

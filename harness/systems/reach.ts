@@ -3,7 +3,7 @@
  * Nodes know each other only by the names and ports of the cluster network.
  */
 
-import { SpecError } from '../spec/spec.ts';
+import { SpecError } from '../diagnostics/bad-input.ts';
 import type { Endpoint } from './server-definition.ts';
 import type { Credentials } from './tls.ts';
 

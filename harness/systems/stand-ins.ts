@@ -1,7 +1,7 @@
 /** Stand-ins replace the outside services of an application. Each is a role of one node, which the simulator serves itself. */
 
+import { SpecError } from '../diagnostics/bad-input.ts';
 import { asJson } from '../diagnostics/definition-checks.ts';
-import { SpecError } from '../spec/spec.ts';
 import type { SystemOperation } from './server-definition.ts';
 
 /** A function that answers the HTTP and HTTPS requests to a host, or `smtp` for an inbox. */

@@ -1,6 +1,7 @@
 /** The kinds of target. Authors do not write `kind`: it is derived from a definition when the target is registered. */
 
 import type { NodeSystem } from '../../node-contract/system.ts';
+import type { TargetKind } from '../spec/capabilities.ts';
 import { type Defined, targetWithBothNames } from '../spec/former-names.ts';
 import type { TestSpec } from '../spec/spec.ts';
 import type { ExternalCluster } from './external-cluster.ts';
@@ -18,8 +19,6 @@ export type RegisteredSystem =
 
 /** The target of a test: a registered one, or a Maelstrom program. */
 export type TestedSystem = RegisteredSystem | ProgramSystem;
-
-export type TargetKind = TestedSystem['kind'];
 
 export type OfKind<Kind extends TargetKind> = Extract<TestedSystem, { readonly kind: Kind }>;
 

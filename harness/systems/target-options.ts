@@ -1,7 +1,7 @@
 /** Parses `--target-option`, which sets a target's options and tuning parameters. */
 import { type TargetOption, type TuningParameter, tuningParametersOf } from '../../node-contract/system.ts';
+import { SpecError } from '../diagnostics/bad-input.ts';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
-import { SpecError } from '../spec/spec.ts';
 import type { RegisteredSystem } from './target-kind.ts';
 
 type Option = TargetOption | TuningParameter;

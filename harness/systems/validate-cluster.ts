@@ -1,9 +1,9 @@
 /** Validates the definition of an existing cluster, so that errors are reported before the cluster is touched. */
 
+import { SpecError } from '../diagnostics/bad-input.ts';
 import { asJson, checkName, errorsOf, type Fields } from '../diagnostics/definition-checks.ts';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
 import { type Defined, targetWithBothNames } from '../spec/former-names.ts';
-import { SpecError } from '../spec/spec.ts';
 import {
   type ClusterFaults,
   clusterFaultNames,

@@ -2,8 +2,8 @@
 
 import type { PreparedTest } from '../../engine/spec/prepare-test.ts';
 import type { DatedInput } from '../../engine/spec/start-time/start-time.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import { displayList, displayText, plural } from '../../history/display.ts';
 import { clientRolesOf } from '../../runtime/user-tests/test-urls.ts';
 import { originsOf, select } from '../model/har/selection.ts';

@@ -3,10 +3,10 @@
 import { relative, resolve } from 'node:path';
 import type { Session } from '../../engine/progress.ts';
 import { build, version } from '../../engine/version.ts';
-import type { Test } from '../../harness/run/resolved-test.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
+import type { Test } from '../../harness/parts/test.ts';
 import { maskCredentials, registerCommand, registerEnvironment } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import { databasePorts, descriptorOf, protocolOfUrl, urlsOf } from '../../harness/systems/databases.ts';
 import { type ContainerPlan, type ContainerSystem, identityPorts } from '../../harness/systems/server-definition.ts';
 import { displayList, displayText, plural } from '../../history/display.ts';

@@ -6,10 +6,11 @@ import { type Controls, type ProgressEvent, splitControls } from '../../engine/p
 import { reportedToJunit } from '../../engine/runs/runs-results.ts';
 import { checkStore, checkWritable } from '../../engine/runs/writable.ts';
 import { splitParts } from '../../engine/spec/parts.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
 import type { Workload } from '../../harness/parts/test-parts.ts';
 import { registerCommand } from '../../harness/secrets/secrets.ts';
-import { SpecError, type TestSpec } from '../../harness/spec/spec.ts';
+import { type TestSpec } from '../../harness/spec/spec.ts';
 import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
 import { unnamedStack } from '../../harness/systems/stack.ts';
 import type { RaceSettings } from '../model/results.ts';

@@ -14,7 +14,7 @@ import {
   stepsOf,
   unknownRun,
 } from '../../application/causes/testing/built-steps.ts';
-import { inconclusive } from '../../harness/spec/intervention.ts';
+import { inconclusive } from '../../harness/explanations/application-trace.ts';
 import { RaceCause } from './race-cause.ts';
 
 const before = (step, fields) => ({ site: stepsOf([step])[0].site, skip: 0, ...fields });

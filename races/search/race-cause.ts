@@ -15,8 +15,7 @@ import {
   Statements,
   touches,
 } from '../../application/causes/statements.ts';
-import type { ApplicationStep, Cause } from '../../harness/explanations/application-trace.ts';
-import type { ChangedRun } from '../../harness/spec/intervention.ts';
+import type { ApplicationStep, Cause, ChangedRun } from '../../harness/explanations/application-trace.ts';
 import type { HoldPoint, RaceFinding } from '../model/results.ts';
 import { isAboutData } from '../serial/outcome.ts';
 import type { Suspect } from './comparison.ts';

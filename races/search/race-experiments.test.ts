@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { crash, held, insert, stepsOf } from '../../application/causes/testing/built-steps.ts';
-import { inconclusive } from '../../harness/spec/intervention.ts';
+import { inconclusive } from '../../harness/explanations/application-trace.ts';
 import { exactRules } from '../serial/generated-values.ts';
 import { Comparison } from './comparison.ts';
 import { causeOfJobFault, causeOfRepetition } from './jobs/repetition-cause.ts';

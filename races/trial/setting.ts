@@ -1,5 +1,5 @@
 import type { CredentialFinder } from '../../application/credentials/credential-finder.ts';
-import type { Test } from '../../harness/run/resolved-test.ts';
+import type { Test } from '../../harness/parts/test.ts';
 import type { Scenario, ScenarioContext } from '../../harness/scenarios/scenario.ts';
 import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
 import type { NamedNode } from '../../runtime/cluster/addresses.ts';

@@ -1,8 +1,8 @@
 /** The terminal summary of an application's run: the failure, its cause, the counts, and one command that repeats it. */
 
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
-import type { ResultRows } from '../../harness/explanations/application-trace.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
+import type { ResultRows } from '../../harness/recording/program-steps.ts';
 import { describeSkipped } from '../../harness/results/skipped-checks.ts';
 import { displayText, truncate, wrap } from '../../history/display.ts';
 import { alignColumns } from '../explain/field-text.ts';

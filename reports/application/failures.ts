@@ -1,11 +1,11 @@
 /** The reasons why an application's run is not valid, in the form that its summary and its report share. */
 
 import type { Verdict } from '../../checkers/checker.ts';
-import type { ResultRows } from '../../harness/explanations/application-trace.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
+import type { ResultRows } from '../../harness/recording/program-steps.ts';
 import type { AssertionsVerdict } from '../../harness/results/assertions.ts';
+import type { NodeExit } from '../../harness/results/execution.ts';
 import { quotedLinesOf, quoteLog } from '../../harness/results/log-tail.ts';
-import type { NodeExit } from '../../harness/run/interfaces.ts';
 import type { ScenarioVerdict } from '../../harness/scenarios/scenario-result.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { displayText, displayTime } from '../../history/display.ts';

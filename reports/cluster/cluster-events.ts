@@ -5,8 +5,8 @@ import type { ClusterEvent, ClusterTrace } from '../../harness/explanations/clus
 import { lostFileSteps, mostRelevantLosses } from '../../harness/recording/lost-file-steps.ts';
 import type { NodeEvent } from '../../harness/recording/node-event.ts';
 import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
+import type { NodeChange, NodeExit } from '../../harness/results/execution.ts';
 import type { Results } from '../../harness/results/results.ts';
-import type { NodeChange, NodeExit } from '../../harness/run/interfaces.ts';
 import { maskCredentials } from '../../harness/secrets/secrets.ts';
 import { faultOpsOf, inverses } from '../../harness/spec/fault.ts';
 import { truncate } from '../../history/display.ts';

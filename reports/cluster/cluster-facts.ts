@@ -1,8 +1,8 @@
 /** Adds the facts that only a failed run of servers has to its results. */
 
+import type { Test } from '../../harness/parts/test.ts';
 import type { NodeEvent } from '../../harness/recording/node-event.ts';
 import type { Headline, Results } from '../../harness/results/results.ts';
-import type { Test } from '../../harness/run/resolved-test.ts';
 import { beginsFault, faultOpsOf } from '../../harness/spec/fault.ts';
 import type { History } from '../../history/history.ts';
 import { clusterTraceOf } from './cluster-events.ts';

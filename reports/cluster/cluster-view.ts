@@ -1,8 +1,8 @@
 /** Draws a cluster's trace with a lane for each node. Time runs downwards, and a lane's edge shows the node's state. */
 
 import type { ClusterTrace } from '../../harness/explanations/cluster-trace.ts';
+import type { NodeChange } from '../../harness/results/execution.ts';
 import type { Results } from '../../harness/results/results.ts';
-import type { NodeChange } from '../../harness/run/interfaces.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { displayText, truncate } from '../../history/display.ts';
 import { type Markup, markup, type Part } from '../html/markup.ts';

@@ -5,8 +5,8 @@ import { type Access, AccessReader } from '../../application/statements/access.t
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import type { ApplicationStep, ApplicationTrace } from '../../harness/explanations/application-trace.ts';
 import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
-import { scenarioService } from '../../harness/scenarios/scenario.ts';
 import { isFaultOp } from '../../harness/spec/fault.ts';
+import { scenarioService } from '../../harness/spec/spec.ts';
 import { isDatabaseProtocol } from '../../harness/systems/databases.ts';
 import { displayValue } from '../../history/display.ts';
 import { nsPerMs } from '../../history/time-units.ts';

@@ -4,7 +4,7 @@ import type { Verdict } from '../../checkers/checker.ts';
 import { explanationOf } from '../../checkers/explained.ts';
 import type { Clash, KeyFailure } from '../../checkers/linearizable/evidence.ts';
 import type { ViolationKind } from '../../checkers/properties/headlines.ts';
-import type { NodeChange } from '../../harness/run/interfaces.ts';
+import type { NodeChange } from '../../harness/results/execution.ts';
 import { inverses } from '../../harness/spec/fault.ts';
 import { displayList, displayMs, displayTime, displayValue } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';

@@ -1,7 +1,7 @@
 /** Describes the faults, restarts, and leader changes during a violation and immediately before it. */
 
 import type { KeyFailure } from '../../checkers/linearizable/evidence.ts';
-import type { NodeChange } from '../../harness/run/interfaces.ts';
+import type { NodeChange } from '../../harness/results/execution.ts';
 import { inverses } from '../../harness/spec/fault.ts';
 import { displayList, displayMs, displayText, displayTime, plural, truncate } from '../../history/display.ts';
 import type { FaultWindow } from './fault-windows.ts';

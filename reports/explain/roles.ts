@@ -1,5 +1,5 @@
 /** Interprets the role changes of a run: what its primaries are called, and which changes precede a history line. */
-import type { NodeChange } from '../../harness/run/interfaces.ts';
+import type { NodeChange } from '../../harness/results/execution.ts';
 import type { Lines } from './spans.ts';
 
 /** History entries of the same simulated instant are a few nanoseconds apart, always less than this. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { checkLinearizable } from '../../checkers/linearizable/linearizable.ts';
 import { register } from '../../checkers/models/register.ts';
-import type { NodeChange } from '../../harness/run/interfaces.ts';
+import type { NodeChange } from '../../harness/results/execution.ts';
 import { unrecorded } from '../../harness/run/memory-journal.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';

@@ -5,8 +5,8 @@ import type { ConvergenceVerdict } from '../../checkers/properties/convergence.t
 import type { Finding } from '../../checkers/properties/findings.ts';
 import type { Outage } from '../../checkers/properties/outages.ts';
 import { type AssertionsVerdict, describeViolation } from '../../harness/results/assertions.ts';
+import type { NodeExit } from '../../harness/results/execution.ts';
 import { quoteLog } from '../../harness/results/log-tail.ts';
-import type { NodeExit } from '../../harness/run/interfaces.ts';
 import { displayList, displayMs, displayText, displayValue, truncate } from '../../history/display.ts';
 import { fromLinearizability, fromStaleness, fromTransactions } from './consistency-violations.ts';
 import { asSentence } from './field-text.ts';

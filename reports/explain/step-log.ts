@@ -1,7 +1,8 @@
 /** Records a simulated run in the order of its events, with each node's steps, for traces and the playground. */
 
 import type { Delivery, Trace, Write } from '../../harness/recording/trace.ts';
-import type { BrokenInvariant, Journal, NodeChange } from '../../harness/run/interfaces.ts';
+import type { BrokenInvariant, NodeChange } from '../../harness/results/execution.ts';
+import type { Journal } from '../../harness/run/interfaces.ts';
 import { type Body, isClientId, type Message } from '../../node-contract/message.ts';
 import type { Description, Effect, Event } from '../../node-contract/node.ts';
 import { changesBetween, type FieldChange, type NodeState, StateReader } from './node-state.ts';

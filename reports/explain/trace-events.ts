@@ -1,10 +1,10 @@
 /** Lists the events of a run that a trace may show, each with its priority. */
 
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
-import type { NodeChange } from '../../harness/run/interfaces.ts';
-import { scenarioService } from '../../harness/scenarios/scenario.ts';
+import type { NodeChange } from '../../harness/results/execution.ts';
 import type { TimedStep } from '../../harness/schedule/step-syntax.ts';
 import { isFaultOp } from '../../harness/spec/fault.ts';
+import { scenarioService } from '../../harness/spec/spec.ts';
 import { displayValue, truncate } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { valuesEqual } from '../../history/value.ts';

@@ -1,5 +1,5 @@
 import { groupBy } from '../../checkers/group-by.ts';
-import type { NodeChange } from '../../harness/run/interfaces.ts';
+import type { NodeChange } from '../../harness/results/execution.ts';
 import { displayMs, displayText, displayTime, displayValue, plural } from '../../history/display.ts';
 import type { FaultWindow } from '../explain/fault-windows.ts';
 import { describeOutcome, describeWhen, type Lines, lastLineAt, type Span } from '../explain/spans.ts';

@@ -2,8 +2,8 @@
 
 import type { KeyFailure } from '../../checkers/linearizable/evidence.ts';
 import type { AssertionsVerdict } from '../../harness/results/assertions.ts';
+import type { ProgramFailure } from '../../harness/results/execution.ts';
 import type { Headline } from '../../harness/results/results.ts';
-import type { ProgramFailure } from '../../harness/run/interfaces.ts';
 import { displayText, truncate } from '../../history/display.ts';
 import { worstFirst } from '../explain/anomaly-definitions.ts';
 import type { CheckedResults } from '../explain/headline.ts';

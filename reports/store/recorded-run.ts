@@ -4,8 +4,8 @@ import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { RecordedMessages } from '../../harness/recording/message-log.ts';
+import type { RunInput } from '../../harness/results/execution.ts';
 import { type Results, resultsWithBothNames } from '../../harness/results/results.ts';
-import type { RunInput } from '../../harness/run/interfaces.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { isRecord } from '../explain/field-text.ts';
 

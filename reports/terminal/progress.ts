@@ -4,7 +4,7 @@
  */
 
 import { type Activity, describeActivity, noActivity, type ScenarioCounts } from '../../harness/results/activity.ts';
-import type { NodeChange } from '../../harness/run/interfaces.ts';
+import type { NodeChange } from '../../harness/results/execution.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { displayCount, displayMs, displayText } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';

@@ -2,8 +2,8 @@
 
 import type { Validity, Verdict } from '../../checkers/checker.ts';
 import type { KeyFailure, LinearizableVerdict } from '../../checkers/linearizable/evidence.ts';
+import type { NodeChange } from '../../harness/results/execution.ts';
 import type { Results } from '../../harness/results/results.ts';
-import type { NodeChange } from '../../harness/run/interfaces.ts';
 import type { Fault, Link } from '../../harness/spec/fault.ts';
 import { withBothNames } from '../../harness/spec/former-names.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';

@@ -1,8 +1,8 @@
 /** Finds the nodes of a system by name, including those that receive no ops. */
 
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import type { SqlProtocol } from '../../harness/recording/database-protocol.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import {
   anyTitleOf,
   databasePorts,

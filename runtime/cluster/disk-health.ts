@@ -6,7 +6,7 @@
  * - A failed or torn write leaves only unsynced data incomplete. A node may refuse to start with it, until it has once recovered.
  */
 
-import type { DiskExcuse } from '../../harness/run/interfaces.ts';
+import type { DiskExcuse } from '../../harness/results/execution.ts';
 import type { DiskEffect } from '../host/disk-effect.ts';
 
 /** Many servers accept connections before they have read their files. */

@@ -6,7 +6,8 @@ import { getOrInsert } from '../../checkers/group-by.ts';
 import { requestLog } from '../../harness/recording/program-steps.ts';
 import type { ScenarioCounts } from '../../harness/results/activity.ts';
 import { AssertionLog, assertionPrefix, coverageOf } from '../../harness/results/assertions.ts';
-import type { ExcusedExit, Execution, Journal, NodeChange } from '../../harness/run/interfaces.ts';
+import type { ExcusedExit, Execution, NodeChange } from '../../harness/results/execution.ts';
+import type { Journal } from '../../harness/run/interfaces.ts';
 import type { RealNode } from './real-nodes.ts';
 
 export const machineNs = (): number => Math.round(performance.now() * 1_000_000);

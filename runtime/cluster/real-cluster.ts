@@ -1,7 +1,7 @@
 /** The parts that clusters on pipes and in pods share: their nodes, node faults, and the failure that ends a run. */
 
 import type { ClusterView, NodeState } from '../../harness/generators/generator.ts';
-import type { Test } from '../../harness/run/resolved-test.ts';
+import type { Test } from '../../harness/parts/test.ts';
 import type { Fault } from '../../harness/spec/fault.ts';
 import { isUpgrade, Versions } from '../rollout.ts';
 import { type FaultyNode, injectIntoNodes } from './node-faults.ts';

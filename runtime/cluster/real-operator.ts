@@ -1,6 +1,6 @@
 /** Drives the membership operator in real time by polling the cluster. */
 
-import type { Test } from '../../harness/run/resolved-test.ts';
+import type { Test } from '../../harness/parts/test.ts';
 import type { Message } from '../../node-contract/message.ts';
 import { type MembershipFault, Operator } from '../operator.ts';
 import type { ObservedNode } from './real-nodes.ts';

@@ -1,11 +1,11 @@
 /** Finds the test commands in a stack's containers and executes them. workloads/test-commands.ts schedules them. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { commandKinds, type TestCommand } from '../../harness/generators/generator.ts';
 import type { Announce, Completion, Invocation } from '../../harness/run/interfaces.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import { isLoadCommand } from '../../harness/systems/command-selection.ts';
 import type { Observer } from '../cluster/observer.ts';
 import type { PodNode } from '../pods/node.ts';

@@ -2,8 +2,8 @@
 
 import { execa } from 'execa';
 import { parse } from 'yaml';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import { Reaper } from '../os/reaper.ts';
 import type { Project } from './project.ts';
 

@@ -1,6 +1,6 @@
 /** The addresses and the host names that Compose would give the containers of a stack. */
 
-import { SpecError } from '../../harness/spec/spec.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import {
   type Attachment,
   addressOfNumber,

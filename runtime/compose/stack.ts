@@ -2,8 +2,8 @@
 
 import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import { databasePorts } from '../../harness/systems/databases.ts';
 import type { ContainerPlan, ContainerSystem } from '../../harness/systems/server-definition.ts';
 import type { StackSettings, Variables } from '../../harness/systems/stack.ts';

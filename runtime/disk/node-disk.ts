@@ -1,6 +1,6 @@
 /** The interface through which faults reach a node's disk, whether it is simulated or a FUSE file system. */
 
-import type { Test } from '../../harness/run/resolved-test.ts';
+import type { Test } from '../../harness/parts/test.ts';
 import { type FaultName, faultsWhere } from '../../harness/spec/fault.ts';
 import { hasTriggerOn } from '../../harness/systems/server-triggers.ts';
 import type { OnDiskEffect } from '../host/disk-effect.ts';

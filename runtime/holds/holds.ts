@@ -1,7 +1,7 @@
 /** The holds of one run, from its scenario and its schedule. It decides on every request that a gate reports. */
 
 import type { Verdict } from '../../checkers/checker.ts';
-import type { Test } from '../../harness/run/resolved-test.ts';
+import type { Test } from '../../harness/parts/test.ts';
 import { scenarioSender } from '../../harness/scenarios/hold.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';

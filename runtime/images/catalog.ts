@@ -1,5 +1,5 @@
 /** Lists the images in OCI's index.json and Docker's manifest.json. Since version 25, `docker save` writes both. */
-import { SpecError } from '../../harness/spec/spec.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { digestOf, parseDigest } from './digest.ts';
 import { checkLimit } from './image-errors.ts';
 import { type BlobReference, type ImageFiles, readDocument } from './image-files.ts';

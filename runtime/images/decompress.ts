@@ -2,7 +2,7 @@
 import { pipeline, Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { createGunzip } from 'node:zlib';
-import { SpecError } from '../../harness/spec/spec.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { chunkBytes, chunksOf, type FileRange, readRange } from './file-range.ts';
 import { damaged } from './image-errors.ts';
 

@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync, statSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
-import { SpecError } from '../../harness/spec/spec.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import type { ImageConfig, UnpackedImage } from '../../harness/systems/unpacked-image.ts';
 import { quoted } from './image-errors.ts';

@@ -1,5 +1,5 @@
 /** The errors of images that cannot be loaded. */
-import { SpecError } from '../../harness/spec/spec.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { displayCount, displayText, truncate } from '../../history/display.ts';
 
 /** Formats untrusted text from an image. */

@@ -1,7 +1,7 @@
 /** Loads images without a daemon, from an OCI layout, an archive of one, or the output of `docker save`. */
 import { statSync } from 'node:fs';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import type { Announce } from '../../harness/run/interfaces.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import type { UnpackedImage } from '../../harness/systems/unpacked-image.ts';
 import { type Catalog, readCatalog } from './catalog.ts';
 import { compressionOf, decompress } from './decompress.ts';

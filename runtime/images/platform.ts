@@ -1,5 +1,5 @@
 /** Platforms in Docker's notation, such as `linux/arm64/v8`. */
-import { SpecError } from '../../harness/spec/spec.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { displayList } from '../../history/display.ts';
 import { quoted } from './image-errors.ts';
 import { asText, type Fields } from './json-fields.ts';

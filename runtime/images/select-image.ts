@@ -1,5 +1,5 @@
 /** Selects an image of a catalog by name and platform. */
-import { SpecError } from '../../harness/spec/spec.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { displayList } from '../../history/display.ts';
 import type { Catalog, ListedImage, Manifest } from './catalog.ts';
 import { quoted } from './image-errors.ts';

@@ -1,5 +1,5 @@
 /** Decodes ustar, GNU, and PAX headers. Names are Latin-1 strings with one character per byte, as they need not be UTF-8. */
-import { SpecError } from '../../harness/spec/spec.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { damaged, quoted } from './image-errors.ts';
 
 export const blockBytes = 512;

@@ -1,6 +1,6 @@
 /** Tests failed and aborted startups, using stub nodes. */
 import { describe, expect, test } from 'vitest';
-import type { Test } from '../../harness/run/resolved-test.ts';
+import type { Test } from '../../harness/parts/test.ts';
 import { Observer } from '../cluster/observer.ts';
 import { PodCluster } from './cluster.ts';
 import type { Hosting } from './hosting.ts';

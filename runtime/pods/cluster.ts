@@ -12,9 +12,9 @@
 
 import type { ClusterView } from '../../harness/generators/generator.ts';
 import type { Settle } from '../../harness/generators/settling.ts';
+import type { Test } from '../../harness/parts/test.ts';
 import type { ScenarioCounts } from '../../harness/results/activity.ts';
 import type { Completion } from '../../harness/run/interfaces.ts';
-import type { Test } from '../../harness/run/resolved-test.ts';
 import { type Fault, isFaultOp } from '../../harness/spec/fault.ts';
 import { withBothNames } from '../../harness/spec/former-names.ts';
 import type { Op } from '../../history/op.ts';

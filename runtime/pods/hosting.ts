@@ -1,7 +1,8 @@
 import type { ClusterView } from '../../harness/generators/generator.ts';
 import type { Settle } from '../../harness/generators/settling.ts';
-import type { Completion, Execution, NodeExit, Server } from '../../harness/run/interfaces.ts';
-import type { Test } from '../../harness/run/resolved-test.ts';
+import type { Test } from '../../harness/parts/test.ts';
+import type { Execution, NodeExit, Server } from '../../harness/results/execution.ts';
+import type { Completion } from '../../harness/run/interfaces.ts';
 import type {
   ConnectionFault,
   ConnectionHits,

@@ -1,13 +1,13 @@
 /** Decodes version 3 of PostgreSQL's protocol (https://www.postgresql.org/docs/current/protocol-message-formats.html). */
 
 import { statementText } from '../../application/credentials/sql-secrets.ts';
-import type { ResultRows } from '../../harness/explanations/application-trace.ts';
 import type {
   ExactValue,
   StatementError,
   StatementResult,
   TransactionState,
 } from '../../harness/recording/decoded-request.ts';
+import type { ResultRows } from '../../harness/recording/program-steps.ts';
 import { cachedByText } from '../../harness/support/text-cache.ts';
 import { type Consume, type Decoder, type Exchanges, exactValueOf, valueText } from './decoder.ts';
 import { matchedSql } from './matched-text.ts';

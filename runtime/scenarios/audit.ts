@@ -5,12 +5,13 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type AuditFile, type AuditRule, auditedDatabaseOf } from '../../application/sql/audit-file.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { backlogLimitsOf } from '../../harness/parts/recovery-phases.ts';
 import { detailsLengthMax } from '../../harness/results/assertions.ts';
-import type { Execution, Session } from '../../harness/run/interfaces.ts';
+import type { Execution } from '../../harness/results/execution.ts';
+import type { Session } from '../../harness/run/interfaces.ts';
 import { maskCredentials, maskSecrets } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import { type NamedNode, type SqlAddress, sqlServerNamesOf, sqlServerOf } from '../cluster/addresses.ts';
 import type { Observer } from '../cluster/observer.ts';
 import { describeError, withTimeout } from '../with-timeout.ts';

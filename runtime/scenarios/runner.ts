@@ -1,20 +1,20 @@
 /** Executes a scenario, and turns its requests to the nemesis and its end into the completions of its ops. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { locationOf } from '../../harness/diagnostics/error-location.ts';
+import type { Test } from '../../harness/parts/test.ts';
 import type { ScenarioCounts } from '../../harness/results/activity.ts';
 import type { Completion } from '../../harness/run/interfaces.ts';
-import type { Test } from '../../harness/run/resolved-test.ts';
 import {
-  readInjected,
   type Scenario,
   type ScenarioActivity,
   type ScenarioContext,
   type ScenarioStep,
 } from '../../harness/scenarios/scenario.ts';
+import { readInjected } from '../../harness/schedule/fault-syntax.ts';
 import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
 import type { FaultName } from '../../harness/spec/fault.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import { observedStream, randomStream } from '../../harness/support/random.ts';
 import { recoveryMsOf } from '../../harness/systems/server-definition.ts';
 import { plural } from '../../history/display.ts';

@@ -6,10 +6,10 @@
  * line that is not the outcome of a pending op ends the run.
  */
 
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
+import type { Test } from '../../harness/parts/test.ts';
 import { LogTail, quoteLog } from '../../harness/results/log-tail.ts';
-import type { Test } from '../../harness/run/resolved-test.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { parseExact } from '../../harness/support/parse-exact.ts';
 import type { ClientSetting, SystemClient } from '../../harness/systems/server-definition.ts';

@@ -7,7 +7,7 @@ import {
   latestPositionOf,
   type ReplicaDigest,
 } from '../../checkers/properties/convergence.ts';
-import type { Execution } from '../../harness/run/interfaces.ts';
+import type { Execution } from '../../harness/results/execution.ts';
 import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
 import { describeError, withTimeout } from '../with-timeout.ts';
 import type { SystemNode } from './system-node.ts';

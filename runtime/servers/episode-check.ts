@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { differingDigests } from '../../checkers/properties/convergence.ts';
 import type { Settle } from '../../harness/generators/settling.ts';
-import type { Execution } from '../../harness/run/interfaces.ts';
+import type { Execution } from '../../harness/results/execution.ts';
 import { plural } from '../../history/display.ts';
 
 const pausesMs = { first: 20, max: 320 };

@@ -4,8 +4,8 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { quoteLogBriefly } from '../../harness/results/log-tail.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import { displayList } from '../../history/display.ts';
 import { isSignalCode } from '../pods/sandbox.ts';
 import type { SystemNode } from './system-node.ts';

@@ -1,7 +1,7 @@
 /** Tests when HAProxy is refused and how it appears in a history. */
 import { expect, test } from 'vitest';
 import { createRegistry } from '../../engine/registry.ts';
-import { isKnownLimitation } from '../../harness/results/guarantees.ts';
+import { isKnownLimitation } from '../../harness/parts/guarantees.ts';
 import { resolveTest } from '../../harness/run/resolved-test.ts';
 import { defaultSpec } from '../../harness/spec/spec.ts';
 import { completeTarget } from '../../harness/systems/validate-target.ts';

@@ -5,7 +5,7 @@
  * the run fails with an error instead of a verdict on the system.
  */
 
-import type { Test } from '../../harness/run/resolved-test.ts';
+import type { Test } from '../../harness/parts/test.ts';
 import { balancedPortsOf, haproxyId } from '../../harness/systems/haproxy.ts';
 import { clientNodesOf } from '../../harness/systems/roles.ts';
 import type {

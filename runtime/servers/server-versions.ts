@@ -1,6 +1,6 @@
 /** Detects which version of a third-party system each node runs. */
 
-import type { Server } from '../../harness/run/interfaces.ts';
+import type { Server } from '../../harness/results/execution.ts';
 import type { Endpoint, ThirdPartySystem } from '../../harness/systems/server-definition.ts';
 import { withTimeout } from '../with-timeout.ts';
 

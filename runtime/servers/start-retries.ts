@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { NodeExit } from '../../harness/run/interfaces.ts';
+import type { NodeExit } from '../../harness/results/execution.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { isSignalCode } from '../pods/sandbox.ts';
 import type { StartProgress, SystemNode } from './system-node.ts';

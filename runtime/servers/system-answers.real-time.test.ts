@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { SpecError } from '../../harness/spec/spec.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import type { ServiceName } from '../../node-contract/service.ts';
 import { outcomeOf } from './system-answers.ts';
 

@@ -4,11 +4,11 @@
  * Also reports the failure of a system's `setUp`.
  */
 import { inspect, isDeepStrictEqual } from 'node:util';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { isRecord } from '../../harness/diagnostics/definition-checks.ts';
 import { RuntimeFailed, SetUpFailed } from '../../harness/diagnostics/failures.ts';
+import type { Test } from '../../harness/parts/test.ts';
 import { isInformative } from '../../harness/results/log-tail.ts';
-import type { Test } from '../../harness/run/resolved-test.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import type { Endpoint, ThirdPartySystem } from '../../harness/systems/server-definition.ts';
 import type { KnownServiceName, Outcome, Service, ServiceName, ServiceOp } from '../../node-contract/service.ts';
 import { isWatchResult } from '../../node-contract/services/watch.ts';

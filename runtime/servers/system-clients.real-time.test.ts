@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { NoAnswer } from '../../harness/systems/http-client.ts';
 import type { ClientSetting, SystemClient } from '../../harness/systems/server-definition.ts';
 import type { Op } from '../../history/op.ts';

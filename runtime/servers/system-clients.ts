@@ -3,9 +3,9 @@
  * process is retired. The target's code may throw, reject, or never respond.
  */
 
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import type { Completion, Invocation } from '../../harness/run/interfaces.ts';
 import { maskSecrets, withSecretsMasked } from '../../harness/secrets/secrets.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import { NoAnswer } from '../../harness/systems/http-client.ts';
 import type { ClientSetting, Endpoint, SystemClient } from '../../harness/systems/server-definition.ts';
 import type { Value } from '../../history/value.ts';

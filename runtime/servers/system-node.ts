@@ -2,11 +2,12 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { registerTable } from '../../application/credentials/inserted-values.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
-import type { Announce, TermPoll } from '../../harness/run/interfaces.ts';
+import type { TermPoll } from '../../harness/results/execution.ts';
+import type { Announce } from '../../harness/run/interfaces.ts';
 import { registerCommand } from '../../harness/secrets/secrets.ts';
 import type { CallFault, CallHit } from '../../harness/spec/fault.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import type { CallKind } from '../../harness/spec/system-calls.ts';
 import type { PreparedData } from '../../harness/systems/databases.ts';
 import {

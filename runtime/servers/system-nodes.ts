@@ -1,18 +1,19 @@
 /** Hosts the nodes of a third-party system, using the target's plans, callbacks, and clients. */
 
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { balanceOf, specOptions } from '../../harness/options/spec-options.ts';
+import type { Test } from '../../harness/parts/test.ts';
 import { requestLog } from '../../harness/recording/program-steps.ts';
 import { assertionsToStderr } from '../../harness/results/assertions.ts';
+import type { Execution, NodeExit, Server } from '../../harness/results/execution.ts';
 import { dependenciesOf } from '../../harness/results/node-exits.ts';
-import type { Completion, Execution, NodeExit, Server } from '../../harness/run/interfaces.ts';
-import type { Test } from '../../harness/run/resolved-test.ts';
+import type { Completion } from '../../harness/run/interfaces.ts';
 import { isClusterMember } from '../../harness/run/start-up.ts';
 import { commandWorkload, type Scenario } from '../../harness/scenarios/scenario.ts';
 import { registerCommand, registerEnvironment, withSecretsMasked } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { type Fault, isClockFault } from '../../harness/spec/fault.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import { withNamedImage, withUnpackedImage } from '../../harness/systems/container-settings.ts';
 import { databaseOf, superuserUrlOf, urlOf, urlsOf } from '../../harness/systems/databases.ts';
 import { haproxyId } from '../../harness/systems/haproxy.ts';

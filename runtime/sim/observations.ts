@@ -1,7 +1,9 @@
 /** Collects a simulated run's role changes, broken invariants, and messages, and reports them to the journal. */
+
+import { nodeSystemOf } from '../../harness/parts/test.ts';
 import { allClients, MessageLog } from '../../harness/recording/message-log.ts';
-import type { BrokenInvariant, NodeChange, Session } from '../../harness/run/interfaces.ts';
-import { nodeSystemOf } from '../../harness/run/resolved-test.ts';
+import type { BrokenInvariant, NodeChange } from '../../harness/results/execution.ts';
+import type { Session } from '../../harness/run/interfaces.ts';
 
 type Role = Pick<NodeChange, 'role' | 'term' | 'primary'>;
 

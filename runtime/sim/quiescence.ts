@@ -3,7 +3,7 @@
  * unfinished work. Their timers are then stopped, so any traffic that continues would never end.
  */
 import type { NodeState } from '../../harness/generators/generator.ts';
-import type { Quiescence } from '../../harness/run/interfaces.ts';
+import type { Quiescence } from '../../harness/results/execution.ts';
 import { plural } from '../../history/display.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import type { Body } from '../../node-contract/message.ts';

@@ -11,10 +11,11 @@
  */
 
 import { specOptions } from '../../harness/options/spec-options.ts';
+import type { Test } from '../../harness/parts/test.ts';
 import { allClients, MessageLog } from '../../harness/recording/message-log.ts';
 import { assertionsToStderr, isAssertionLine } from '../../harness/results/assertions.ts';
-import type { Completion, Execution } from '../../harness/run/interfaces.ts';
-import type { Test } from '../../harness/run/resolved-test.ts';
+import type { Execution } from '../../harness/results/execution.ts';
+import type { Completion } from '../../harness/run/interfaces.ts';
 import { type Fault, isFaultOp } from '../../harness/spec/fault.ts';
 import { type Random, randomStream } from '../../harness/support/random.ts';
 import type { Op } from '../../history/op.ts';

@@ -1,5 +1,5 @@
 /** Collects the protocol violations of a user's program. Serious ones make the run invalid; others are warnings. */
-import type { ProgramFailure } from '../../harness/run/interfaces.ts';
+import type { ProgramFailure } from '../../harness/results/execution.ts';
 import type { UnexpectedReply } from '../cluster/clients.ts';
 import { machineNs } from '../cluster/observer.ts';
 

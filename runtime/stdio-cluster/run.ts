@@ -1,5 +1,7 @@
 /** Runs a test on a cluster of processes, which may be real or simulated. */
-import type { Execution, Session } from '../../harness/run/interfaces.ts';
+
+import type { Execution } from '../../harness/results/execution.ts';
+import type { Session } from '../../harness/run/interfaces.ts';
 import { driveRealTime } from '../../harness/run/real-time-driver.ts';
 import { Observer } from '../cluster/observer.ts';
 import { unlessAborted } from '../interruption.ts';

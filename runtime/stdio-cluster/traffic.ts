@@ -1,5 +1,5 @@
 /** Counts the messages between nodes and to and from services. Client messages are excluded. */
-import type { Traffic } from '../../harness/run/interfaces.ts';
+import type { Traffic } from '../../harness/results/execution.ts';
 
 /** Further types are counted as `other`, because a program could invent any number of them. */
 const typesMax = 100;

@@ -1,8 +1,9 @@
 /** Drives a runtime with a script instead of a generator, for the contract suite. */
 
 import type { ClusterView } from '../../harness/generators/generator.ts';
-import type { Completion, Decider, Decision, Execution, Runtime } from '../../harness/run/interfaces.ts';
-import type { Test } from '../../harness/run/resolved-test.ts';
+import type { Test } from '../../harness/parts/test.ts';
+import type { Execution } from '../../harness/results/execution.ts';
+import type { Completion, Decider, Decision, Runtime } from '../../harness/run/interfaces.ts';
 import { type Fault, type FaultName, inverses } from '../../harness/spec/fault.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';
 import type { Op, Process } from '../../history/op.ts';

@@ -1,6 +1,6 @@
 /** The addresses at which a user's test reaches the application and its databases. */
 
-import type { Test } from '../../harness/run/resolved-test.ts';
+import type { Test } from '../../harness/parts/test.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { allDescriptors, descriptorOf, protocolOfUrl } from '../../harness/systems/databases.ts';

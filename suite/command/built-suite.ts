@@ -1,9 +1,9 @@
 /** A suite that has been built on this machine, with the threads that simulate its tests. */
 import { availableParallelism } from 'node:os';
 import { builtFile } from '../../engine/built-file.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { startPool } from '../../harness/run/worker-pool.ts';
 import { registerCommand, registerEnvironment } from '../../harness/secrets/secrets.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import { isSupervisorPlatform } from '../../harness/systems/native-platform.ts';
 import type { TestOutcome, TestRun } from '../model/test-run.ts';
 import { NativeSuite, type SuiteSetting } from '../run/native-suite.ts';

@@ -5,7 +5,7 @@ import { readOptions } from '../../engine/options/read-options.ts';
 import { type LibraryOptions, type Options, optionsOf, withDefaults } from '../../engine/options/table.ts';
 import { type Controls, type Session, splitControls } from '../../engine/progress.ts';
 import { checkStore } from '../../engine/runs/writable.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { withDeadline } from '../../harness/support/deadline.ts';
 import { plural } from '../../history/display.ts';
 import type { SuiteFinding, SuiteProgress, SuiteResults, TestResult } from '../model/results.ts';

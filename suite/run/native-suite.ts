@@ -2,8 +2,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join, relative } from 'node:path';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import { plural } from '../../history/display.ts';
 import { Reaper } from '../../runtime/os/reaper.ts';
 import { type EndedSuite, type Isolation, withIsolation } from '../../runtime/real/isolation/isolation.ts';

@@ -1,6 +1,6 @@
 /** The connection handling that the clients of several servers share. */
 
-import { SpecError } from '../../harness/spec/spec.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import type { ClientSetting, Endpoint, SystemClient } from '../../harness/systems/server-definition.ts';
 import type { Outcome, ServiceOp } from '../../node-contract/service.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { createRegistry } from '../../engine/registry.ts';
-import { expectedOutcome } from '../../harness/results/guarantees.ts';
+import { expectedOutcome } from '../../harness/parts/guarantees.ts';
 import { firstPlan } from '../../harness/systems/validate-target.ts';
 import { History } from '../../history/history.ts';
 import { partsOf } from '../../workloads/testing/scripted.ts';

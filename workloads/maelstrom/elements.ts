@@ -5,9 +5,9 @@
 import type { Checker } from '../../checkers/checker.ts';
 import { finalReads } from '../../checkers/properties/final-reads.ts';
 import { setFull } from '../../checkers/properties/set-full.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
 import type { Workload, WorkloadParts } from '../../harness/parts/test-parts.ts';
-import { SpecError } from '../../harness/spec/spec.ts';
 import type { Body } from '../../node-contract/message.ts';
 import { numberedOps } from '../numbered-ops.ts';
 import { afterFinalReads, eventualParts } from './eventual.ts';

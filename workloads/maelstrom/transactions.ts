@@ -5,11 +5,12 @@ import { interleavedWrites } from '../../checkers/properties/interleaved-writes.
 import { modelNames } from '../../checkers/transactional/consistency-models.ts';
 import { listAppend } from '../../checkers/transactional/list-append.ts';
 import { rwRegister } from '../../checkers/transactional/rw-register.ts';
+import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { each } from '../../harness/generators/combinators.ts';
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import type { Workload } from '../../harness/parts/test-parts.ts';
-import { SpecError, type TestSpec } from '../../harness/spec/spec.ts';
+import { type TestSpec } from '../../harness/spec/spec.ts';
 import { transactionParts } from '../key-pool.ts';
 import { withMaelstromDefaults } from './defaults.ts';
 

@@ -1,7 +1,6 @@
 /** Builds the steps of an application's run, so that a test of a cause needs no simulator. */
 
-import type { ApplicationStep } from '../../../harness/explanations/application-trace.ts';
-import type { ChangedRun } from '../../../harness/spec/intervention.ts';
+import type { ApplicationStep, ChangedRun } from '../../../harness/explanations/application-trace.ts';
 import { loadSqlParser } from '../../sql/sql-parser.ts';
 import { AccessReader } from '../../statements/access.ts';
 import { accessOf } from '../step-details.ts';

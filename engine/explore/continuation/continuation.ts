@@ -6,7 +6,7 @@ import { fromTable, type ObjectTable, toTable } from '../../../explore/continuat
 import type { SavedSearch } from '../../../explore/continuation/saved-search.ts';
 import type { RealSpace } from '../../../explore/space/real-settings.ts';
 import type { SearchSpace } from '../../../explore/space/settings.ts';
-import type { RunInput } from '../../../harness/run/interfaces.ts';
+import type { RunInput } from '../../../harness/results/execution.ts';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { displayList, displayText, plural } from '../../../history/display.ts';

@@ -4,7 +4,7 @@ import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Job, JobReport } from '../../../explore/runs/job.ts';
 import { specOptions } from '../../../harness/options/spec-options.ts';
-import type { RunInput } from '../../../harness/run/interfaces.ts';
+import type { RunInput } from '../../../harness/results/execution.ts';
 import { hasFaults, type TestSpec } from '../../../harness/spec/spec.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { InputRecorder } from '../../../runtime/sim/hosting/run-inputs.ts';

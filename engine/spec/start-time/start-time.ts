@@ -3,7 +3,7 @@
 import { withOptions } from '../../../harness/options/spec-options.ts';
 import { startMsOf } from '../../../harness/options/start-time.ts';
 import { formatInstant, isSupportedInstant } from '../../../harness/options/value-types.ts';
-import type { Test } from '../../../harness/run/resolved-test.ts';
+import type { Test } from '../../../harness/parts/test.ts';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
 import { displayText } from '../../../history/display.ts';
 

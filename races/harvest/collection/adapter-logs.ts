@@ -2,7 +2,7 @@
 
 import { closeSync, fstatSync, openSync, readdirSync, readSync } from 'node:fs';
 import { join } from 'node:path';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { truncate } from '../../../history/display.ts';
 import { type DatabaseCopy, type Omission, omissions, type RequestContext } from '../../model/harvest/harvest.ts';

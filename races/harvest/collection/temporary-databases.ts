@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
+import type { Test } from '../../../harness/parts/test.ts';
 import type { DatabaseProtocol } from '../../../harness/recording/database-protocol.ts';
-import type { Test } from '../../../harness/run/resolved-test.ts';
 import { type Database, databasePorts, protocolOfUrl, superuserUrlOf } from '../../../harness/systems/databases.ts';
 import { type ContainerSystem, type Endpoint, identityPorts } from '../../../harness/systems/server-definition.ts';
 import { readTree } from '../../../runtime/disk/file-tree.ts';

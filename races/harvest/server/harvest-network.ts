@@ -1,6 +1,6 @@
 /** Gives the machines of a harvest the addresses that its suite and its server have used. */
 
-import type { Test } from '../../../harness/run/resolved-test.ts';
+import type { Test } from '../../../harness/parts/test.ts';
 import { databaseOfNode, urlOf } from '../../../harness/systems/databases.ts';
 import { type ContainerSystem, identityPorts, mainPortOf } from '../../../harness/systems/server-definition.ts';
 import { unreachedListenerOf } from '../../../runtime/sim/hosting/servers/port-hints.ts';

@@ -1,4 +1,4 @@
-import type { Test } from '../../../harness/run/resolved-test.ts';
+import type { Test } from '../../../harness/parts/test.ts';
 import type { ContainerSystem } from '../../../harness/systems/server-definition.ts';
 
 /** Whether the application has a role without clients, which may run the tasks that a suite runs inline. */

@@ -4,7 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Verb } from '../../../application/statements/footprint.ts';
+import type { Verb } from '../../../harness/recording/decoded-request.ts';
 import type { Statement } from '../../model/trial.ts';
 import type { Change, Json, Row } from '../../serial/outcome.ts';
 

@@ -3,9 +3,9 @@
  * the nodes' descriptions. It sends nothing and sets no timer, so the nodes cannot notice it.
  */
 
+import type { Test } from '../../../harness/parts/test.ts';
 import type { ClusterBehaviour, LeaderSource } from '../../../harness/recording/cluster-behaviour.ts';
 import type { Completion } from '../../../harness/run/interfaces.ts';
-import type { Test } from '../../../harness/run/resolved-test.ts';
 import { beginsFault, type Fault, inverses, type Link } from '../../../harness/spec/fault.ts';
 import { replicasOf } from '../../../harness/systems/replicas.ts';
 import { clientNodesOf } from '../../../harness/systems/roles.ts';

@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Docker from 'dockerode';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import type { Execution } from '../../../harness/run/interfaces.ts';
-import type { Test } from '../../../harness/run/resolved-test.ts';
+import type { Test } from '../../../harness/parts/test.ts';
+import type { Execution } from '../../../harness/results/execution.ts';
 import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
 import type { Observer } from '../../cluster/observer.ts';
 import { ambiguousNamesOf, attachmentsOf, fixedAddressesOf, hostNamesOf } from '../../compose/networks.ts';

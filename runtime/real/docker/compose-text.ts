@@ -1,5 +1,5 @@
 /** Interpolates the variables in the strings of a Compose file. */
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import type { Variables } from '../../../harness/systems/stack.ts';
 
 /**

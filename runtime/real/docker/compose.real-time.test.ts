@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, test, vi } from 'vitest';
 import { errorWith, mentioning } from '../../../dev/testing/error-with.ts';
 import { expectValid } from '../../../dev/testing/verdicts.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { splitWords } from '../../../harness/support/split-words.ts';
 import {
   type ContainerSystem,

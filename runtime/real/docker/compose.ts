@@ -9,9 +9,9 @@
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { asJson, isRecord } from '../../../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
 import { splitWords } from '../../../harness/support/split-words.ts';
 import type { ContainerPlan, ContainerSystem, ImageSource } from '../../../harness/systems/server-definition.ts';
 import { startAdvice, type Variables } from '../../../harness/systems/stack.ts';

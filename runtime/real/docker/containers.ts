@@ -3,8 +3,8 @@
 import { buffer } from 'node:stream/consumers';
 import type Docker from 'dockerode';
 import { getOrInsert } from '../../../checkers/group-by.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import type { Announce } from '../../../harness/run/interfaces.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
 import type { ContainerPlan, ImageSource } from '../../../harness/systems/server-definition.ts';
 import { unlessAborted } from '../../interruption.ts';
 import { type Labels, runLabel } from '../../os/labels.ts';

@@ -1,8 +1,8 @@
 /** Unpacks an image of the Docker daemon for the simulator. */
 import type { Readable } from 'node:stream';
 import type Docker from 'dockerode';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import type { Announce } from '../../../harness/run/interfaces.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
 import type { UnpackedImage } from '../../../harness/systems/unpacked-image.ts';
 import { type CachedImage, findCachedImage } from '../../images/image-cache.ts';
 import { quoted, withImageName } from '../../images/image-errors.ts';

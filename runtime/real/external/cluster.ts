@@ -1,12 +1,12 @@
 /** A run's view of an existing cluster: its nodes, their active faults, and the status that they report. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { ClusterView, NodeState } from '../../../harness/generators/generator.ts';
+import type { Test } from '../../../harness/parts/test.ts';
 import type { Completion } from '../../../harness/run/interfaces.ts';
-import type { Test } from '../../../harness/run/resolved-test.ts';
 import { type Fault, isFaultOp } from '../../../harness/spec/fault.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
 import { type ExternalCluster, prefixOf } from '../../../harness/systems/external-cluster.ts';
 import { type Reach, reachAmong } from '../../../harness/systems/reach.ts';
 import { clientsFindNodes, type Endpoint, type MemberStatus } from '../../../harness/systems/server-definition.ts';

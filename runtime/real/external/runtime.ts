@@ -2,7 +2,8 @@
 import { resolve } from 'node:path';
 import { readAudit } from '../../../application/sql/audit-file.ts';
 import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
-import type { Execution, Runtime, Session } from '../../../harness/run/interfaces.ts';
+import type { Execution } from '../../../harness/results/execution.ts';
+import type { Runtime, Session } from '../../../harness/run/interfaces.ts';
 import { driveRealTime } from '../../../harness/run/real-time-driver.ts';
 import type { FaultName } from '../../../harness/spec/fault.ts';
 import { canBeInjected, type ExternalCluster } from '../../../harness/systems/external-cluster.ts';

@@ -5,9 +5,9 @@
 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { type DiskModel, diskModelOf } from '../../../harness/options/spec-options.ts';
-import type { Test } from '../../../harness/run/resolved-test.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import type { Test } from '../../../harness/parts/test.ts';
 import { hasTriggerOn } from '../../../harness/systems/server-triggers.ts';
 import { diskFaults, type NodeDisk } from '../../disk/node-disk.ts';
 import type { DiskEffect, OnDiskEffect } from '../../host/disk-effect.ts';

@@ -8,7 +8,7 @@ import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { truncate } from '../../../history/display.ts';
 import type { Reaper } from '../../os/reaper.ts';
 import { questionIn, recordTypes, responseTo } from '../../sim/machine/network/dns-messages.ts';

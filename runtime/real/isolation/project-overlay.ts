@@ -8,7 +8,7 @@ import { constants, lstatSync, readFileSync, realpathSync, statSync } from 'node
 import { copyFile, mkdir, readdir, readlink, symlink, utimes } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { depthInRepository } from '../../../harness/support/repository.ts';
 import { displayText } from '../../../history/display.ts';
 import type { Layer } from './changed-files.ts';

@@ -1,8 +1,8 @@
 /** Decides which faults cannot be injected into pods, in general or because of the system or the kernel. */
 
-import type { Test } from '../../../harness/run/resolved-test.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
+import type { Test } from '../../../harness/parts/test.ts';
 import { type FaultName, isClockFault } from '../../../harness/spec/fault.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
 import { hasDistinctPorts, sharesLocalhost } from '../../../harness/systems/localhost.ts';
 import { textOfPlan } from '../../../harness/systems/plan-text.ts';
 import type { ContainerSystem } from '../../../harness/systems/server-definition.ts';

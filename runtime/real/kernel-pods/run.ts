@@ -1,7 +1,8 @@
 /** Runs a test on a cluster of pods. */
 
 import { readAudit } from '../../../application/sql/audit-file.ts';
-import type { Announce, Execution, Session } from '../../../harness/run/interfaces.ts';
+import type { Execution } from '../../../harness/results/execution.ts';
+import type { Announce, Session } from '../../../harness/run/interfaces.ts';
 import { driveRealTime } from '../../../harness/run/real-time-driver.ts';
 import { startFailureOf } from '../../../harness/run/start-up.ts';
 import { machineNs, type Observer } from '../../cluster/observer.ts';

@@ -1,6 +1,6 @@
 import { getOrInsert } from '../../../checkers/group-by.ts';
+import type { Test } from '../../../harness/parts/test.ts';
 import type { Completion } from '../../../harness/run/interfaces.ts';
-import type { Test } from '../../../harness/run/resolved-test.ts';
 import type { Op } from '../../../history/op.ts';
 import { isClientId, type Message } from '../../../node-contract/message.ts';
 import { Clients } from '../../cluster/clients.ts';

@@ -6,8 +6,8 @@
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
 import { hasDistinctPorts } from '../../../harness/systems/localhost.ts';
 import { textOfPlan } from '../../../harness/systems/plan-text.ts';
 import { type ContainerPlan, type ContainerSystem, mainPortOf } from '../../../harness/systems/server-definition.ts';

@@ -4,8 +4,8 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deserialize, serialize } from 'node:v8';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
 import { unprivilegedUser } from '../../../harness/systems/databases.ts';
 import {
   type ContainerPlan,

@@ -6,7 +6,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Execution, Session } from '../../../harness/run/interfaces.ts';
+import type { Execution } from '../../../harness/results/execution.ts';
+import type { Session } from '../../../harness/run/interfaces.ts';
 import { type FaultName, faultsWhere } from '../../../harness/spec/fault.ts';
 import type { ContainerSystem } from '../../../harness/systems/server-definition.ts';
 import type { OfKind } from '../../../harness/systems/target-kind.ts';

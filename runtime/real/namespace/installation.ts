@@ -1,8 +1,8 @@
 /** Checks that this machine can run a plan, before a node starts. */
 
 import { existsSync } from 'node:fs';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
 import type { ContainerPlan } from '../../../harness/systems/server-definition.ts';
 import { checkPrograms, pathOf, whyTooOld } from '../../installed.ts';
 import { startProgram } from '../../os/program.ts';

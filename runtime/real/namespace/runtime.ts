@@ -6,8 +6,9 @@
 import { existsSync } from 'node:fs';
 import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import type { Execution, Runtime, Session } from '../../../harness/run/interfaces.ts';
-import type { Test } from '../../../harness/run/resolved-test.ts';
+import type { Test } from '../../../harness/parts/test.ts';
+import type { Execution } from '../../../harness/results/execution.ts';
+import type { Runtime, Session } from '../../../harness/run/interfaces.ts';
 import type { FaultName } from '../../../harness/spec/fault.ts';
 import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
 import { triggerRefusal } from '../../cluster/node-faults.ts';

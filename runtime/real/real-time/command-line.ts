@@ -5,7 +5,7 @@
 
 import { parseArgs } from 'node:util';
 import { specOptions } from '../../../harness/options/spec-options.ts';
-import type { Test } from '../../../harness/run/resolved-test.ts';
+import type { Test } from '../../../harness/parts/test.ts';
 import type { Command } from '../../os/node-process.ts';
 
 export interface NodeArguments {

@@ -8,18 +8,11 @@
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { isDefinitionFailure, NodeThrew, withLocation } from '../../../harness/diagnostics/failures.ts';
 import type { ClientTurn, ClusterView } from '../../../harness/generators/generator.ts';
+import { nodeSystemOf } from '../../../harness/parts/test.ts';
 import { allClients } from '../../../harness/recording/message-log.ts';
 import type { Trace } from '../../../harness/recording/trace.ts';
-import type {
-  Completion,
-  Decider,
-  Decision,
-  Execution,
-  Quiescence,
-  Runtime,
-  Session,
-} from '../../../harness/run/interfaces.ts';
-import { nodeSystemOf } from '../../../harness/run/resolved-test.ts';
+import type { Execution, Quiescence } from '../../../harness/results/execution.ts';
+import type { Completion, Decider, Decision, Runtime, Session } from '../../../harness/run/interfaces.ts';
 import { readTimedStep } from '../../../harness/schedule/step-syntax.ts';
 import { type Fault, isFaultOp } from '../../../harness/spec/fault.ts';
 import { type Random, randomStream } from '../../../harness/support/random.ts';

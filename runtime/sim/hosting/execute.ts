@@ -2,7 +2,8 @@
 
 import { loadSqlParser } from '../../../application/sql/sql-parser.ts';
 import { specOptions } from '../../../harness/options/spec-options.ts';
-import type { Execution, Session } from '../../../harness/run/interfaces.ts';
+import type { Execution } from '../../../harness/results/execution.ts';
+import type { Session } from '../../../harness/run/interfaces.ts';
 import { isClusterFile } from '../../../harness/spec/cluster-file-name.ts';
 import type { Trial } from '../../../races/model/trial.ts';
 import { recordingOf } from '../../../races/trial/sources/har.ts';

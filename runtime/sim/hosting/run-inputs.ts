@@ -1,7 +1,7 @@
 /** Describes the real files and listings that a stored run has used, so that `replay` can name those that have changed. */
 import { createHash } from 'node:crypto';
 import { isAbsolute, relative, resolve, sep } from 'node:path';
-import type { ChangedInput, PathUse, RunInput } from '../../../harness/run/interfaces.ts';
+import type { ChangedInput, PathUse, RunInput } from '../../../harness/results/execution.ts';
 import { statOf } from '../../disk/file-tree.ts';
 import { StoreEntries } from '../../disk/store-entries.ts';
 import { contentOf, isInstalled, missing } from './servers/read-set.ts';

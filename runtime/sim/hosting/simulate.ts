@@ -3,7 +3,8 @@
 import { Writable } from 'node:stream';
 import { specOptions } from '../../../harness/options/spec-options.ts';
 import { startMsOf } from '../../../harness/options/start-time.ts';
-import type { Execution, Journal, Session } from '../../../harness/run/interfaces.ts';
+import type { Execution } from '../../../harness/results/execution.ts';
+import type { Journal, Session } from '../../../harness/run/interfaces.ts';
 import { optimizeAsUsual, optimizeFor } from '../../../harness/support/optimizer.ts';
 import { LineSplitter } from '../../host/wire.ts';
 import { BootAgain } from '../linux/checkpoint/shared-boot.ts';

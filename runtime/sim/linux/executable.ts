@@ -5,7 +5,7 @@ import { chmodSync, copyFileSync, existsSync, mkdirSync, readdirSync, readFileSy
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { cacheFolder } from '../../../harness/support/cache-folder.ts';
 import { isSupervisorPlatform } from '../../../harness/systems/native-platform.ts';
 

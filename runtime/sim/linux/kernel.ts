@@ -7,7 +7,7 @@
 
 import { getSystemErrorName } from 'node:util';
 import { ProgramHung } from '../../../harness/diagnostics/failures.ts';
-import type { PathUse } from '../../../harness/run/interfaces.ts';
+import type { PathUse } from '../../../harness/results/execution.ts';
 import { stepLimitS } from '../../../harness/run/step-limit.ts';
 import { type CallKind, callKinds } from '../../../harness/spec/system-calls.ts';
 import type { Leak } from '../../../harness/systems/native-leaks.ts';

@@ -2,7 +2,7 @@
 
 import { existsSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, resolve } from 'node:path';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { runsOnlyNode } from '../../../harness/systems/node-command.ts';
 import { outsidePathsOf } from '../../../harness/systems/plan-text.ts';
 import { withoutInheritedFolders } from '../../../harness/systems/program-dir.ts';

@@ -1,7 +1,7 @@
 /** The blocking pipes to a launcher process, which starts one supervisor at a time and ends when this thread does. */
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readSync, writeSync } from 'node:fs';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import type { Link } from './checkpoint/tape.ts';
 import { supervisorExecutable } from './executable.ts';
 

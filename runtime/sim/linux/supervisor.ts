@@ -6,7 +6,7 @@
 import { readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
 import { getSystemErrorName } from 'node:util';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import type { Leak } from '../../../harness/systems/native-leaks.ts';
 import { BreakpointLink, noBreakpoints } from './breakpoint-link.ts';
 import type { Link, Tape } from './checkpoint/tape.ts';

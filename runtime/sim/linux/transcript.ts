@@ -1,6 +1,6 @@
 /** Records how the native programs of a run were scheduled and what they sent, so that two runs can be compared. */
 import { createHash } from 'node:crypto';
-import type { NativeTranscript } from '../../../harness/run/interfaces.ts';
+import type { NativeTranscript } from '../../../harness/results/execution.ts';
 import type { Incarnation } from '../machine/incarnation.ts';
 import { callNames } from './supervisor.ts';
 

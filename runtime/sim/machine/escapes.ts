@@ -1,7 +1,7 @@
 /** Ends a run whose program leaves the simulation. Whatever followed could not be replayed. */
 
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { SupervisorNeeded } from '../../../harness/diagnostics/supervisor-needed.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
 import { standInAdvice } from '../../../harness/systems/stand-ins.ts';
 import type { Incarnation } from './incarnation.ts';
 import { callSiteOf } from './stack-traces.ts';

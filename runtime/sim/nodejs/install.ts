@@ -3,7 +3,7 @@
 import { syncBuiltinESMExports } from 'node:module';
 import process from 'node:process';
 import { runInThisContext } from 'node:vm';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { installClientFiles } from './apis/client-files.ts';
 import { installClocks } from './apis/clocks.ts';
 import { installDns } from './apis/dns.ts';

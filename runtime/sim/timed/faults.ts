@@ -4,9 +4,9 @@
  */
 
 import type { TriggeredNode } from '../../../harness/generators/generator.ts';
+import type { Test } from '../../../harness/parts/test.ts';
+import { nodeSystemOf } from '../../../harness/parts/test.ts';
 import type { Completion } from '../../../harness/run/interfaces.ts';
-import type { Test } from '../../../harness/run/resolved-test.ts';
-import { nodeSystemOf } from '../../../harness/run/resolved-test.ts';
 import { beginsFault, type Fault } from '../../../harness/spec/fault.ts';
 import { type Random, randomStream } from '../../../harness/support/random.ts';
 import { nsPerMs } from '../../../history/time-units.ts';

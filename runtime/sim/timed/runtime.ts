@@ -8,17 +8,10 @@ import { NodeThrew } from '../../../harness/diagnostics/failures.ts';
 import type { TriggeredNode } from '../../../harness/generators/generator.ts';
 import type { Settle } from '../../../harness/generators/settling.ts';
 import { specOptions } from '../../../harness/options/spec-options.ts';
+import { nodeSystemOf } from '../../../harness/parts/test.ts';
 import type { Trace } from '../../../harness/recording/trace.ts';
-import type {
-  Completion,
-  Decider,
-  Decision,
-  Execution,
-  Quiescence,
-  Runtime,
-  Session,
-} from '../../../harness/run/interfaces.ts';
-import { nodeSystemOf } from '../../../harness/run/resolved-test.ts';
+import type { Execution, Quiescence } from '../../../harness/results/execution.ts';
+import type { Completion, Decider, Decision, Runtime, Session } from '../../../harness/run/interfaces.ts';
 import type { Step } from '../../../harness/schedule/step-syntax.ts';
 import { isFaultOp } from '../../../harness/spec/fault.ts';
 import { withBothNames } from '../../../harness/spec/former-names.ts';

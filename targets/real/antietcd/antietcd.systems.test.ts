@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { isKnownLimitation } from '../../../harness/results/guarantees.ts';
+import { isKnownLimitation } from '../../../harness/parts/guarantees.ts';
 import { reachAmong } from '../../../harness/systems/reach.ts';
 import type { Endpoint, SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { ServiceName } from '../../../node-contract/service.ts';

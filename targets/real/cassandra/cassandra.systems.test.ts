@@ -7,7 +7,7 @@ import driver from 'cassandra-driver';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { ftest } from '../../../cli/testing/ftest.ts';
 import { isThorough } from '../../../dev/testing/cases.ts';
-import { isKnownLimitation } from '../../../harness/results/guarantees.ts';
+import { isKnownLimitation } from '../../../harness/parts/guarantees.ts';
 import { findLibfaketime } from '../../../runtime/installed.ts';
 import { whyNoNamespaces } from '../../../runtime/testing/namespaces.ts';
 import { freeEndpoint, invoke } from '../sql/testing/services.ts';

@@ -1,6 +1,6 @@
 /** Cassandra clients. Each client uses its own node as the coordinator of all its ops. */
 
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { type Connection, connect, type Level } from './connection.ts';

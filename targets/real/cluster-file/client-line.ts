@@ -1,6 +1,7 @@
 /** Reads the key `client`, such as `http 8080`, `resp 700{i}`, or `line 7001, 7002, 7003`. */
+
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
 import { isPort } from '../../../harness/systems/validate-target.ts';
 import { fill } from './placeholders.ts';
 

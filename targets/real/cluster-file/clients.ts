@@ -1,6 +1,7 @@
 /** Builds the part of a target that talks to its nodes. */
+
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { SetUpFailed } from '../../../harness/diagnostics/failures.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
 import type {
   ClientSetting,
   ContainerSystem,

@@ -1,6 +1,6 @@
 /** Works out which nodes a cluster has, from its start lines, its Procfile, and its roles. */
 import { resolve } from 'node:path';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { readText } from '../../../harness/support/yaml-file.ts';
 import { parseClientLine, portAt, portsInLines } from './client-line.ts';
 import type { NodeSettings, RoleSettings } from './settings.ts';

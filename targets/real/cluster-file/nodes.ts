@@ -1,6 +1,6 @@
 /** Builds the part of a target that starts its nodes. */
 import { posix, resolve } from 'node:path';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { readText } from '../../../harness/support/yaml-file.ts';
 import type { ContainerPlan, Placement } from '../../../harness/systems/server-definition.ts';
 import type { TargetDefinition } from '../../../harness/systems/validate-target.ts';

@@ -1,7 +1,8 @@
 /** Replaces placeholders, such as `{ip}`, and lists, such as `[others {ip}:7000]`. A value is never searched for further placeholders. */
+
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
 
 export type Values = Readonly<Record<string, string>>;
 

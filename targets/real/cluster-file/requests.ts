@@ -1,7 +1,7 @@
 /** Sends the request lines of a cluster file to the nodes of one run. */
 import { resolve } from 'node:path';
 import { getOrInsert } from '../../../checkers/group-by.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { type ClientKind, parseClientLine } from './client-line.ts';
 import { fill, type ListedNode, type Scope, scopeOf, type Values } from './placeholders.ts';

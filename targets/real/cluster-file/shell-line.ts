@@ -1,7 +1,7 @@
 /** Turns a line from a README into a command. It uses a shell only if the line needs one, so that faults hit the server itself. */
 import { basename } from 'node:path';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
 import { splitWords } from '../../../harness/support/split-words.ts';
 import { findIn, programIn } from '../../../harness/systems/program-dir.ts';
 

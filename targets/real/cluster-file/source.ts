@@ -1,6 +1,5 @@
 import { dirname, resolve } from 'node:path';
-import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { BadInput, SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import type { ClusterSettings } from './settings.ts';
 
 export type Key = keyof ClusterSettings;

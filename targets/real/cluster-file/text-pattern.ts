@@ -1,4 +1,4 @@
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 
 /** Returns a pattern that finds the text, or the regular expression between its slashes. */
 export function textPattern(text: string): RegExp {

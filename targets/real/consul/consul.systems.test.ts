@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { isKnownLimitation } from '../../../harness/results/guarantees.ts';
+import { isKnownLimitation } from '../../../harness/parts/guarantees.ts';
 import { reachAmong } from '../../../harness/systems/reach.ts';
 import type { Endpoint, Placement } from '../../../harness/systems/server-definition.ts';
 import { Agent, httpPort, Refusal } from './agent.ts';

@@ -2,8 +2,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { findIn } from '../../../harness/systems/program-dir.ts';
 

@@ -2,7 +2,7 @@
 
 import type { PostgresClient } from '../../../application/sql/postgres-client.ts';
 import type { SqlStatement } from '../../../application/sql/sql-statements.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { displayList } from '../../../history/display.ts';
 
 const tablesNamedMax = 3;

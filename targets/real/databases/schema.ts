@@ -2,7 +2,7 @@
 import type { DatabaseError } from 'pg';
 import { loadPg, type PostgresClient } from '../../../application/sql/postgres-client.ts';
 import type { SqlStatement } from '../../../application/sql/sql-statements.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { adaptedTo, versionNoteOf } from './newer-dumps.ts';
 
 /** Does the work in a new session. */

@@ -1,8 +1,8 @@
 /** Expands a target's `databases` and `standIns` into roles, ports, plans, and readiness checks. */
 
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { asJson } from '../../../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
 import {
   type Database,
   databaseOf,

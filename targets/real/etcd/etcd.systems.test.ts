@@ -2,7 +2,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { linearizable } from '../../../checkers/linearizable/linearizable.ts';
 import { casRegister } from '../../../checkers/models/register.ts';
-import { isKnownLimitation } from '../../../harness/results/guarantees.ts';
+import { isKnownLimitation } from '../../../harness/parts/guarantees.ts';
 import type { SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { Json } from '../../../node-contract/message.ts';
 import type { ServiceName, ServiceOp } from '../../../node-contract/service.ts';

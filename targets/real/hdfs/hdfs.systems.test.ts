@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { isKnownLimitation } from '../../../harness/results/guarantees.ts';
+import { isKnownLimitation } from '../../../harness/parts/guarantees.ts';
 import { tlsFilesBeside } from '../../../harness/systems/tls.ts';
 import { jarsOf } from '../hadoop/program.ts';
 import { canRun, planOf, runUnder } from '../hadoop/testing/cluster.ts';

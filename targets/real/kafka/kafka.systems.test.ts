@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { isThorough } from '../../../dev/testing/cases.ts';
-import { isKnownLimitation } from '../../../harness/results/guarantees.ts';
+import { isKnownLimitation } from '../../../harness/parts/guarantees.ts';
 import { reachAmong } from '../../../harness/systems/reach.ts';
 import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/systems/server-definition.ts';
 import { freePorts } from '../../../runtime/real/loopback/free-ports.ts';

@@ -4,7 +4,7 @@
  * coordination, so only the brokers' fencing prevents two of them from processing the same message.
  */
 import type { Transaction } from 'kafkajs';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { Json } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';

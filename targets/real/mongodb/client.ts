@@ -4,7 +4,7 @@
  */
 
 import type { ClientSession, MongoError, ReadConcernLevel } from 'mongodb';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { connectionPair } from '../connections.ts';

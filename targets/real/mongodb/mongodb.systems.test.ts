@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { isKnownLimitation } from '../../../harness/results/guarantees.ts';
+import { isKnownLimitation } from '../../../harness/parts/guarantees.ts';
 import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { invoke, testServices } from '../sql/testing/services.ts';
 import { mongodPort, runCommand } from './connection.ts';

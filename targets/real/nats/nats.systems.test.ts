@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { isKnownLimitation } from '../../../harness/results/guarantees.ts';
+import { isKnownLimitation } from '../../../harness/parts/guarantees.ts';
 import { reachAmong } from '../../../harness/systems/reach.ts';
 import type { Endpoint, SystemClient } from '../../../harness/systems/server-definition.ts';
 import { freePorts } from '../../../runtime/real/loopback/free-ports.ts';

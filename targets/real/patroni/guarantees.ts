@@ -1,6 +1,6 @@
 /** The guarantees of PostgreSQL under Patroni, which depend on the replication mode and on where reads go. */
 
-import type { LossyGuarantee } from '../../../harness/results/guarantees.ts';
+import type { LossyGuarantee } from '../../../harness/parts/guarantees.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
 import { durable, never, type Options, withoutFaults } from '../guarantees.ts';
 import { guaranteesAt } from '../postgres/guarantees.ts';

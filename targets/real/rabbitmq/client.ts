@@ -6,7 +6,7 @@
  */
 
 import type { ConfirmChannel } from 'amqplib';
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { importPeer } from '../../../harness/systems/peer-packages.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';

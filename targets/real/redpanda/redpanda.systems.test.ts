@@ -1,7 +1,7 @@
 /** Tests Redpanda's plan and guarantees without running a server. */
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { isKnownLimitation } from '../../../harness/results/guarantees.ts';
+import { isKnownLimitation } from '../../../harness/parts/guarantees.ts';
 import { redpanda } from './system.ts';
 
 test('all nodes are seeds of one cluster, and each advertises its own address', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isKnownLimitation } from '../../../harness/results/guarantees.ts';
+import { isKnownLimitation } from '../../../harness/parts/guarantees.ts';
 import { tlsFilesBeside } from '../../../harness/systems/tls.ts';
 import type { JobState } from '../../../node-contract/services/jobs.ts';
 import { jarsOf } from '../hadoop/program.ts';

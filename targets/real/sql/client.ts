@@ -3,7 +3,7 @@
  * rolls back. After that, an error is indeterminate unless the server reports a rollback.
  */
 
-import { SpecError } from '../../../harness/spec/spec.ts';
+import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/server-definition.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { connectionPair } from '../connections.ts';

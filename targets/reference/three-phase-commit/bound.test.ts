@@ -4,7 +4,7 @@
 import { expect, test } from 'vitest';
 import { seeds } from '../../../dev/testing/cases.ts';
 import { createRegistry } from '../../../engine/registry.ts';
-import type { NodeChange } from '../../../harness/run/interfaces.ts';
+import type { NodeChange } from '../../../harness/results/execution.ts';
 import { Interpreter } from '../../../harness/run/interpreter.ts';
 import { resolveTest } from '../../../harness/run/resolved-test.ts';
 import { defaultSpec, type TestSpec } from '../../../harness/spec/spec.ts';

@@ -6,9 +6,10 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { type DiskModel, diskModelOf, isSupervised } from '../../../../harness/options/spec-options.ts';
-import type { Test } from '../../../../harness/run/resolved-test.ts';
-import { type ProgramSpec, SpecError } from '../../../../harness/spec/spec.ts';
+import type { Test } from '../../../../harness/parts/test.ts';
+import { type ProgramSpec } from '../../../../harness/spec/spec.ts';
 import { randomStream } from '../../../../harness/support/random.ts';
 import { needsDiskModel } from '../../../disk/node-disk.ts';
 import type { Command } from '../../../os/node-process.ts';

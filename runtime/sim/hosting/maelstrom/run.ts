@@ -1,7 +1,8 @@
 /** Runs a Maelstrom program in the simulation. The harness drives it exactly as it drives real processes. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { specOptions } from '../../../../harness/options/spec-options.ts';
-import type { Execution, Session } from '../../../../harness/run/interfaces.ts';
+import type { Execution } from '../../../../harness/results/execution.ts';
+import type { Session } from '../../../../harness/run/interfaces.ts';
 import type { ProgramSpec } from '../../../../harness/spec/spec.ts';
 import type { ClusterOptions, NodeCommand } from '../../../stdio-cluster/cluster.ts';
 import { programCommand } from '../../../stdio-cluster/program.ts';

@@ -2,7 +2,8 @@
 
 import { createHash, randomUUID } from 'node:crypto';
 import { isSupervised, specOptions } from '../../../../harness/options/spec-options.ts';
-import type { Execution, Session } from '../../../../harness/run/interfaces.ts';
+import type { Execution } from '../../../../harness/results/execution.ts';
+import type { Session } from '../../../../harness/run/interfaces.ts';
 import type { Trial } from '../../../../races/model/trial.ts';
 import { checkpointsOf, type TrialCheckpoint } from '../../../../races/model/trial-checkpoints.ts';
 import { needsDiskModel } from '../../../disk/node-disk.ts';

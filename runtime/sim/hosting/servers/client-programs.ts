@@ -1,7 +1,7 @@
 /** Starts programs on the clients' machine, for `--client`, `--test`, and a target's own calls of `node:child_process`. */
 
 import { constants } from 'node:os';
-import { SpecError } from '../../../../harness/spec/spec.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { nodeCommandOf } from '../../../../harness/systems/node-command.ts';
 import { NativeDisk } from '../../linux/files/disk.ts';

@@ -3,8 +3,8 @@
  * state, which would otherwise carry over from one run to the next.
  */
 import { resolve } from 'node:path';
+import type { Test } from '../../../../harness/parts/test.ts';
 import type { Workload } from '../../../../harness/parts/test-parts.ts';
-import type { Test } from '../../../../harness/run/resolved-test.ts';
 import type { ContainerSystem } from '../../../../harness/systems/server-definition.ts';
 import { withKind } from '../../../../harness/systems/target-kind.ts';
 import { escapeRule } from '../../machine/escapes.ts';

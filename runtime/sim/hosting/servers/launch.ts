@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import { SpecError } from '../../../../harness/spec/spec.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { type NodeCommand, nodeCommandOf, scriptCommandOf } from '../../../../harness/systems/node-command.ts';
 import type { ContainerPlan } from '../../../../harness/systems/server-definition.ts';

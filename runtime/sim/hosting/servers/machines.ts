@@ -2,7 +2,7 @@
 
 import { basename } from 'node:path';
 import { diskModelOf, isSupervised, specOptions } from '../../../../harness/options/spec-options.ts';
-import type { Test } from '../../../../harness/run/resolved-test.ts';
+import type { Test } from '../../../../harness/parts/test.ts';
 import { isClusterMember } from '../../../../harness/run/start-up.ts';
 import { databaseOfNode, descriptorOfKind } from '../../../../harness/systems/databases.ts';
 import { hasDistinctPorts, sharesLocalhost } from '../../../../harness/systems/localhost.ts';

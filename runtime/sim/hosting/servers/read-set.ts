@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, readlinkSync, type Stats } from 'node:fs';
 import { normalize, relative } from 'node:path';
-import type { PathUse } from '../../../../harness/run/interfaces.ts';
+import type { PathUse } from '../../../../harness/results/execution.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { statOf } from '../../../disk/file-tree.ts';
 import { StoreEntries } from '../../../disk/store-entries.ts';

@@ -1,18 +1,19 @@
 /** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
 
 import { readAudit } from '../../../../application/sql/audit-file.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import {
   HarvestNotStarted,
   NodeNotReady,
   RuntimeFailed,
   SetUpFailed,
 } from '../../../../harness/diagnostics/failures.ts';
+import type { Execution, StartFailure } from '../../../../harness/results/execution.ts';
 import { describeUnmodelled } from '../../../../harness/results/unmodelled.ts';
-import type { Completion, Execution, Session, StartFailure } from '../../../../harness/run/interfaces.ts';
+import type { Completion, Session } from '../../../../harness/run/interfaces.ts';
 import { driveRealTime } from '../../../../harness/run/real-time-driver.ts';
 import { startFailureOf } from '../../../../harness/run/start-up.ts';
 import { FaultPeriod } from '../../../../harness/scenarios/fault-period.ts';
-import { SpecError } from '../../../../harness/spec/spec.ts';
 import { databaseOfNode } from '../../../../harness/systems/databases.ts';
 import { type ContainerSystem, mainPortOf } from '../../../../harness/systems/server-definition.ts';
 import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';

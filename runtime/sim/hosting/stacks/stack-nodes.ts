@@ -1,6 +1,6 @@
 /** Hosts the services of a Compose stack on simulated machines. */
 
-import type { Test } from '../../../../harness/run/resolved-test.ts';
+import type { Test } from '../../../../harness/parts/test.ts';
 import type { ContainerPlan } from '../../../../harness/systems/server-definition.ts';
 import type { Observer } from '../../../cluster/observer.ts';
 import { attachmentsOf, hostNamesOf } from '../../../compose/networks.ts';

@@ -1,6 +1,6 @@
 /** Serves a stand-in on its own simulated machine, for the whole run. */
 
-import { SpecError } from '../../../../harness/spec/spec.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { protocolOf, type StandIn, type StandInState, standInPorts } from '../../../../harness/systems/stand-ins.ts';
 import type { Sandbox } from '../../../pods/sandbox.ts';
 import type { SystemSandbox } from '../../../servers/system-node.ts';

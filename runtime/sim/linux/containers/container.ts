@@ -1,7 +1,7 @@
 /** Prepares a supervised machine for the programs of an image. All of this must happen outside the simulation. */
 
 import { resolve } from 'node:path';
-import { SpecError } from '../../../../harness/spec/spec.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import type { ContainerSettings } from '../../../../harness/systems/container-settings.ts';
 import type { ContainerPlan } from '../../../../harness/systems/server-definition.ts';
 import { storeEntriesOf } from '../../../disk/store-entries.ts';

@@ -5,7 +5,7 @@
 
 import { dirname } from 'node:path';
 import { getSystemErrorName } from 'node:util';
-import { SpecError } from '../../../../harness/spec/spec.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import type { ContainerMount, Ownership } from '../../../../harness/systems/container-settings.ts';
 import type { UnpackedImage } from '../../../../harness/systems/unpacked-image.ts';

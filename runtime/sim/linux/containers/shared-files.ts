@@ -6,7 +6,7 @@
  * machine, so a run ends if two machines would depend on them.
  */
 import { dirname } from 'node:path';
-import { SpecError } from '../../../../harness/spec/spec.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { unmodelledFeaturesOf } from '../../machine/unmodelled.ts';
 import {
   linkSync,

@@ -1,5 +1,5 @@
 /** Chooses the user, the groups, and the capabilities of a container's programs, as Docker does. */
-import { SpecError } from '../../../../harness/spec/spec.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import type { ContainerSettings } from '../../../../harness/systems/container-settings.ts';
 
 export interface ContainerUser {

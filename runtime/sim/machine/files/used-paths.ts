@@ -1,5 +1,5 @@
 /** The paths of the real machine that a run's programs use. They are collected only for a run that is stored. */
-import type { PathUse } from '../../../../harness/run/interfaces.ts';
+import type { PathUse } from '../../../../harness/results/execution.ts';
 
 interface PathObserver {
   /** Called outside the simulation with an absolute path, which need not exist. */

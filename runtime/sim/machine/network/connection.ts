@@ -6,8 +6,8 @@
  * resets the connections of one that has ended. A machine without power does neither.
  */
 
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import type { HalfOpenConnection } from '../../../../harness/results/half-open.ts';
-import { SpecError } from '../../../../harness/spec/spec.ts';
 import { implicitTlsPorts } from '../../../../harness/systems/stand-ins.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { LoginRewriter } from '../../../../races/harvest/logins/login-rewriters.ts';

@@ -2,7 +2,7 @@
 
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { allClients, MessageLog } from '../../../../harness/recording/message-log.ts';
-import type { Execution } from '../../../../harness/run/interfaces.ts';
+import type { Execution } from '../../../../harness/results/execution.ts';
 import type { Op } from '../../../../history/op.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import type { Speaker, StepRecorder } from '../recording/step-recorder.ts';

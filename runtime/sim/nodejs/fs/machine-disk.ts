@@ -7,7 +7,7 @@
 import { constants, lstatSync, readFileSync, readlinkSync } from 'node:fs';
 import { posix } from 'node:path';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
-import type { PathUse } from '../../../../harness/run/interfaces.ts';
+import type { PathUse } from '../../../../harness/results/execution.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { File, FileError, Folder, type Node, Special } from '../../../disk/disk.ts';
 import { FaultyDisk } from '../../../disk/faulty-disk.ts';

@@ -4,7 +4,7 @@ import { createRequire, isBuiltin } from 'node:module';
 import { dirname, extname, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
-import { SpecError } from '../../../../harness/spec/spec.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { refuseGeneratedModule } from '../../../../races/harvest/generated-files.ts';
 import { refuse } from '../../machine/escapes.ts';
 import type { Incarnation } from '../../machine/incarnation.ts';

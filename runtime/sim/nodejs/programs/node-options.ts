@@ -5,8 +5,8 @@
 
 import { resolve } from 'node:path';
 import { parseEnv } from 'node:util';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { SupervisorNeeded } from '../../../../harness/diagnostics/supervisor-needed.ts';
-import { SpecError } from '../../../../harness/spec/spec.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { type NodeCommand, type NodeOption, nodeOptionsOf } from '../../../../harness/systems/node-command.ts';
 import { type Environment, wordsOf } from './scripts.ts';

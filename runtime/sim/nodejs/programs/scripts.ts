@@ -1,6 +1,6 @@
 /** Turns a script of `package.json` into the command that a shell would run for it. */
 import { readFileSync } from 'node:fs';
-import { SpecError } from '../../../../harness/spec/spec.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import {
   type NodeCommand,
   nodeCommandOf,

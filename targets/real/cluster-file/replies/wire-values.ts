@@ -1,5 +1,5 @@
 /** The keys and values in requests. They consist of letters and digits, and fit the 32-bit integers of a typed store. */
-import { SpecError } from '../../../../harness/spec/spec.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { randomStream } from '../../../../harness/support/random.ts';
 import { formatValue, type Value } from '../../../../history/value.ts';
 

@@ -1,9 +1,9 @@
 /** Sends the requests of the set-up, and describes those that went wrong. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { SetUpFailed } from '../../../../harness/diagnostics/failures.ts';
 import { maskSecrets } from '../../../../harness/secrets/secrets.ts';
-import { SpecError } from '../../../../harness/spec/spec.ts';
 import type { Endpoint } from '../../../../harness/systems/server-definition.ts';
 import { displayText, truncate } from '../../../../history/display.ts';
 import { type DataArguments, type DataKey, dataRequest } from '../data-requests.ts';

@@ -1,6 +1,6 @@
 /** A system's own command, which runs once for each request. */
 import childProcess, { type ChildProcess } from 'node:child_process';
-import { SpecError } from '../../../../harness/spec/spec.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { fill, forShell, type Scope } from '../placeholders.ts';
 import { commandOf, inForeground, refuseBuild } from '../shell-line.ts';
 import { type Reply, replyLengthMax, replyTooLong, type Transport } from './transport.ts';

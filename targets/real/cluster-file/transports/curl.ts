@@ -1,6 +1,6 @@
 /** Reads a pasted curl line. See https://curl.se/docs/manpage.html. */
 import { parseArgs } from 'node:util';
-import { SpecError } from '../../../../harness/spec/spec.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { splitWords } from '../../../../harness/support/split-words.ts';
 import { inForeground } from '../shell-line.ts';
 

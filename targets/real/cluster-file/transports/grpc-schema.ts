@@ -4,9 +4,9 @@ import type { ClientHttp2Session } from 'node:http2';
 import { basename, dirname, join } from 'node:path';
 import protobuf, { type Field, type Method, type NamespaceBase, type Root, type Type } from 'protobufjs';
 import descriptor from 'protobufjs/ext/descriptor/index.js';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { isRecord } from '../../../../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../../../../harness/diagnostics/did-you-mean.ts';
-import { SpecError } from '../../../../harness/spec/spec.ts';
 import { readText } from '../../../../harness/support/yaml-file.ts';
 import { callGrpc, grpcCodes } from './grpc-call.ts';
 

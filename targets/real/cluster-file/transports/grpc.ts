@@ -1,6 +1,6 @@
 /** gRPC calls, written as a method and a request in JSON. */
 import type { ClientHttp2Session } from 'node:http2';
-import { SpecError } from '../../../../harness/spec/spec.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { packageLoader } from '../../../../harness/systems/peer-packages.ts';
 import type { Endpoint } from '../../../../harness/systems/server-definition.ts';

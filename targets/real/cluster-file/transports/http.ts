@@ -1,6 +1,6 @@
 /** HTTP requests, written as `METHOD PATH BODY` or as a curl line. They always go to the chosen node, whatever host a URL names. */
 import { getOrInsert } from '../../../../checkers/group-by.ts';
-import { SpecError } from '../../../../harness/spec/spec.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { HttpClient, type HttpRequest } from '../../../../harness/systems/http-client.ts';
 import { fill, forJson, forUrl, type Scope } from '../placeholders.ts';
 import { formType, type HttpTemplate, isCurlLine, parseCurl } from './curl.ts';

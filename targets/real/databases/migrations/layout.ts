@@ -1,5 +1,5 @@
 /** The conventions by which migration tools name and order the files of a folder. */
-import { SpecError } from '../../../../harness/spec/spec.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 
 export interface MigrationFolder {
   readonly path: string;

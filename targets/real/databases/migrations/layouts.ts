@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { readSqlFile } from '../../../../application/sql/sql-statements.ts';
-import { SpecError } from '../../../../harness/spec/spec.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import type { PostgresDatabase } from '../../../../harness/systems/databases.ts';
 import { filesAt, paddedNumbers, sortedBy } from '../files.ts';

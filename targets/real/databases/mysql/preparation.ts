@@ -5,7 +5,7 @@ import { mysqlStatementsOf } from '../../../../application/sql/mysql-statements.
 import { quotedName, userSchemas } from '../../../../application/sql/mysql-syntax.ts';
 import type { SqlStatement } from '../../../../application/sql/sql-statements.ts';
 import { groupBy } from '../../../../checkers/group-by.ts';
-import { SpecError } from '../../../../harness/spec/spec.ts';
+import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import type { MysqlDatabase, PreparedData } from '../../../../harness/systems/databases.ts';
 import { displayList } from '../../../../history/display.ts';
 import { schemaFilesOf } from '../migrations/layouts.ts';

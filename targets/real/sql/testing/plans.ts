@@ -1,7 +1,7 @@
 /** Helpers that test a target without starting its servers. */
 import { spawnSync } from 'node:child_process';
 import { expect } from 'vitest';
-import { isKnownLimitation } from '../../../../harness/results/guarantees.ts';
+import { isKnownLimitation } from '../../../../harness/parts/guarantees.ts';
 import {
   type ContainerPlan,
   type ContainerSystem,

@@ -5,13 +5,14 @@
  */
 import type { Service, ServiceName } from '../../node-contract/service.ts';
 import { configured, type Guarantee, type Target } from '../../node-contract/system.ts';
+import { SpecError } from '../diagnostics/bad-input.ts';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
 import { balanceOf, specOptions, withOptions } from '../options/spec-options.ts';
-import { guaranteesFor } from '../results/guarantees.ts';
-import { faultTextsOf, SpecError, type TestSpec } from '../spec/spec.ts';
-import type { TestedSystem } from './target-kind.ts';
-import { defaultValue, readTargetOptions } from './target-options.ts';
-import { checkUpgrade } from './validate-target.ts';
+import { faultTextsOf, type TestSpec } from '../spec/spec.ts';
+import type { TestedSystem } from '../systems/target-kind.ts';
+import { defaultValue, readTargetOptions } from '../systems/target-options.ts';
+import { checkUpgrade } from '../systems/validate-target.ts';
+import { guaranteesFor } from './guarantees.ts';
 
 /** A system's configuration and guarantees under one spec. */
 export interface Version {
