@@ -92,8 +92,10 @@ export type {
   ImageSource,
   MachineProgram,
   MemberStatus,
+  NodePlan,
   Placement,
   PlanInput,
+  ServerDefinition,
   SystemClient,
   SystemOperation,
 } from './harness/systems/server-definition.ts';

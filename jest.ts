@@ -7,7 +7,7 @@ import type { CountingExpect } from './engine/test-runners/expectations.ts';
 import { intoSandbox, loadOutside } from './engine/test-runners/jest-sandbox.ts';
 import type { TestFunctions } from './engine/test-runners/test-functions.ts';
 import type { Scenario } from './harness/scenarios/scenario.ts';
-import type { ContainerSystem } from './harness/systems/server-definition.ts';
+import type { ServerDefinition } from './harness/systems/server-definition.ts';
 
 export type { FaultTest, ScenarioTest } from './engine/test-runners/test-functions.ts';
 
@@ -46,7 +46,7 @@ const withSandboxValues =
 function withOutsideTarget<Options extends { readonly target: unknown }>(options: Options): Options {
   const { target } = options;
   const hasDatabases = typeof target === 'object' && target !== null && 'databases' in target;
-  return hasDatabases ? { ...options, target: defineTarget(target as ContainerSystem) } : options;
+  return hasDatabases ? { ...options, target: defineTarget(target as ServerDefinition) } : options;
 }
 
 export const faultTest: TestFunctions['faultTest'] = (name, options) =>

@@ -115,17 +115,17 @@ const withoutValue = `
 
 /** Uses of the types that compiled with earlier releases, beside the newer uses that must not break them. */
 const released = `
-  import type { ContainerSystem, ExternalCluster, NodeSystem, Placement, TargetDefinition } from 'ftest';
+  import type { ServerDefinition, ExternalCluster, NodeSystem, Placement, TargetDefinition } from 'ftest';
   import type { Body, Nemesis, ProgressEvent, Workload } from 'ftest';
   import { defineStateMachine, defineTarget, extendTarget, thirdPartyTargets } from 'ftest';
   import { beginningFaults } from 'ftest/arbitraries';
   declare const definition: TargetDefinition;
-  export const count = (target: NodeSystem | ContainerSystem | ExternalCluster) => target.promises.length;
+  export const count = (target: NodeSystem | ServerDefinition | ExternalCluster) => target.promises.length;
   export const points = (target: NodeSystem) => Object.keys(target.marks);
   export const machine: NodeSystem<null, object> = defineStateMachine({
     name: 'a', services: [], defaultWorkload: 'echo', create: () => null, step: () => [],
   });
-  const server: ContainerSystem = defineTarget({ ...definition, plan: ({ urls }) => ({ environment: urls }) });
+  const server: ServerDefinition = defineTarget({ ...definition, plan: ({ urls }) => ({ environment: urls }) });
   extendTarget(server, { name: 'b', flags: ({ urls }) => Object.values(urls) });
   const placement: Placement = { id: 'n1', address: '', ports: {}, folder: '', members: [], options: {} };
   export const plans = [definition.plan(placement), server.plan(placement), thirdPartyTargets.etcd.plan(placement)];

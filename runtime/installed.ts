@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, statSync } from 'node:fs';
 import { delimiter, isAbsolute, join } from 'node:path';
 import { RuntimeFailed } from '../harness/diagnostics/failures.ts';
-import { type ContainerPlan, type Installation, installInstructions } from '../harness/systems/server-definition.ts';
+import { type Installation, installInstructions, type NodePlan } from '../harness/systems/server-definition.ts';
 import { isOlder, versionIn } from '../harness/systems/version-numbers.ts';
 
 /** Looks for a program at its absolute path, or on PATH and in the sbin folders. Returns undefined if it is not installed. */
@@ -18,7 +18,7 @@ export const pathOf = ({ server }: Installation): string =>
   isAbsolute(server) ? server : (findProgram(server) ?? server);
 
 /** Returns the path of the server that a plan starts on this machine, if the plan names one. */
-export const serverOf = ({ image }: ContainerPlan): string | undefined =>
+export const serverOf = ({ image }: NodePlan): string | undefined =>
   image !== undefined && 'programs' in image && image.installation !== undefined
     ? pathOf(image.installation)
     : undefined;
@@ -52,7 +52,7 @@ function librariesStamp(): string | number | undefined {
 }
 
 /** Returns a text that changes with the plan's programs and files, or undefined if the plan does not list them. */
-export function fingerprintOf(plan: ContainerPlan): string | undefined {
+export function fingerprintOf(plan: NodePlan): string | undefined {
   const { image } = plan;
   if (image === undefined || !('programs' in image)) return undefined;
   const roots = [serverOf(plan), ...image.programs.map(({ name }) => findProgram(name)), ...(image.files ?? [])];
@@ -68,7 +68,7 @@ export function fingerprintOf(plan: ContainerPlan): string | undefined {
 }
 
 /** Throws if a program that the plan lists is not installed. */
-export function checkPrograms({ image }: Pick<ContainerPlan, 'image'>): void {
+export function checkPrograms({ image }: Pick<NodePlan, 'image'>): void {
   if (image === undefined || !('programs' in image)) return;
   const missing = image.programs.find(({ name }) => findProgram(name) === undefined);
   if (missing !== undefined) {

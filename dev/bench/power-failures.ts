@@ -9,14 +9,14 @@ import { performUnwatched } from '../../engine/runs/perform.ts';
 import { diskModels, withOptions } from '../../harness/options/spec-options.ts';
 import { unrecorded } from '../../harness/run/memory-journal.ts';
 import { defaultSpec } from '../../harness/spec/spec.ts';
-import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { defineTarget, HttpClient } from '../../index.ts';
 import { type WriteBackCounts, writeBacks } from '../../runtime/disk/disk.ts';
 import { etcd } from '../../targets/real/etcd/system.ts';
 import { postgres } from '../../targets/real/postgres/system.ts';
 
 interface Case {
-  readonly target: ContainerSystem;
+  readonly target: ServerDefinition;
   readonly workload: string;
   readonly targetOption?: string;
 }

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { checkFieldNames, checkName } from '../../harness/diagnostics/definition-checks.ts';
 import type { Defined } from '../../harness/spec/former-names.ts';
-import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { plansOf } from '../../harness/systems/validate-target.ts';
 import { parseClientLine, portAt } from '../../targets/real/cluster-file/client-line.ts';
 import { type ClusterClients, clientsOf } from '../../targets/real/cluster-file/clients.ts';
@@ -32,7 +32,7 @@ export function clusterClients(settings: ClientSettings): ClusterClients {
 }
 
 /** Returns the target that a cluster file describes. Throws a BadInput that names the invalid line. */
-export function loadClusterFile(path: string): Defined<ContainerSystem> {
+export function loadClusterFile(path: string): Defined<ServerDefinition> {
   const file = readClusterFile(path);
   const { source } = file;
   const settings = { ...file.settings, client: clientLineOf(file) };

@@ -7,7 +7,7 @@ import { faultNames } from '../../harness/spec/fault.ts';
 import { type Defined, targetWithBothNames } from '../../harness/spec/former-names.ts';
 import { defaultSpec, nodeIdsOf, scenarioService } from '../../harness/spec/spec.ts';
 import type { ExternalCluster, FaultDefinitions } from '../../harness/systems/external-cluster.ts';
-import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { completeStack, type StackDefinition } from '../../harness/systems/stack.ts';
 import { type ClusterDefinition, completeCluster } from '../../harness/systems/validate-cluster.ts';
 import type { Body } from '../../node-contract/message.ts';
@@ -20,7 +20,7 @@ import { maelstromWorkloads } from '../../workloads/maelstrom/index.ts';
  * Defines a Docker Compose stack as a target. The Compose files are resolved when a test starts. Throws a SpecError if
  * the definition is invalid.
  */
-export const defineStack = (definition: StackDefinition): Defined<ContainerSystem> => completeStack(definition);
+export const defineStack = (definition: StackDefinition): Defined<ServerDefinition> => completeStack(definition);
 
 type OptionalPart = 'summary' | 'sources' | 'bugs' | 'invariants' | 'configure' | 'describe';
 

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { type Defined, targetWithBothNames, withBothNames } from '../../harness/spec/former-names.ts';
 import { withProgramDir } from '../../harness/systems/program-dir.ts';
-import type { ContainerPlan, ContainerSystem, Placement, PlanInput } from '../../harness/systems/server-definition.ts';
+import type { NodePlan, Placement, PlanInput, ServerDefinition } from '../../harness/systems/server-definition.ts';
 import type { TargetDefinition } from '../../harness/systems/validate-target.ts';
 import type { ServiceName } from '../../node-contract/service.ts';
 import { defineTarget } from './define-server.ts';
@@ -30,12 +30,12 @@ export interface TargetExtension<Input extends Placement = Placement> extends Pa
  * Defines a target that differs from `base` in its server flags, its version, its clients, or any other field. It keeps
  * the guarantees of `base`, so replace `guaranteesWith` if a flag weakens them. Throws a SpecError if the result is invalid.
  */
-export function extendTarget(base: ContainerSystem, extension: TargetExtension<PlanInput>): Defined<ContainerSystem> {
+export function extendTarget(base: ServerDefinition, extension: TargetExtension<PlanInput>): Defined<ServerDefinition> {
   const { flags = [], image, programDir, clients = {}, plan = base.plan, ...fields } = withBothNames(extension);
   if (image !== undefined && programDir !== undefined) {
     throw SpecError.invalidDefinition(`the target ${fields.name} must have either image or programDir, not both`);
   }
-  const planForRelease = (placement: PlanInput): ContainerPlan => {
+  const planForRelease = (placement: PlanInput): NodePlan => {
     if (placement.programDir !== undefined) return plan(placement);
     if (programDir === undefined) return { ...plan(placement), ...(image !== undefined && { image: { image } }) };
     return withProgramDir(plan({ ...placement, programDir: resolve(programDir) }), resolve(programDir));
@@ -53,7 +53,7 @@ export function extendTarget(base: ContainerSystem, extension: TargetExtension<P
   });
 }
 
-function withFlags(name: string, plan: ContainerPlan, flags: readonly string[]): ContainerPlan {
+function withFlags(name: string, plan: NodePlan, flags: readonly string[]): NodePlan {
   if (flags.length === 0) return plan;
   const { restartCommand, ...firstStart } = plan;
   if (restartCommand !== undefined) {

@@ -4,7 +4,7 @@ import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { firstFlagSet } from '../../harness/options/spec-options.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
 import { type TestSpec } from '../../harness/spec/spec.ts';
-import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { completeStack, stackSettingsIn, unnamedStack } from '../../harness/systems/stack.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';
 import { type Freshness, sharedInput } from './shared-inputs.ts';
@@ -53,7 +53,7 @@ export async function withStack(
 }
 
 /** Adds the roles of a resolved stack's stand-ins. Its databases are services, which need no such expansion. */
-export async function withStandIns({ databases, ...system }: ContainerSystem): Promise<ContainerSystem> {
+export async function withStandIns({ databases, ...system }: ServerDefinition): Promise<ServerDefinition> {
   const expanded =
     system.standIns && (await import('../../targets/real/databases/with-databases.ts')).withDatabases(system);
   return { ...(expanded ?? system), ...(databases && { databases }) };

@@ -11,7 +11,7 @@ import {
   withNamedImage,
 } from '../../harness/systems/container-settings.ts';
 import { databaseOfNode } from '../../harness/systems/databases.ts';
-import type { ContainerPlan, ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { NodePlan, ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';
 import type { UnpackedImage } from '../../harness/systems/unpacked-image.ts';
 import { plansOf } from '../../harness/systems/validate-target.ts';
@@ -50,7 +50,7 @@ export async function withImages(
     : { ...registry, targets: new Map([...registry.targets, [spec.target, withKind(completed)]]) };
 }
 
-async function withImagesOfStack(system: StackSystem, spec: TestSpec, lookUp: Lookup): Promise<ContainerSystem> {
+async function withImagesOfStack(system: StackSystem, spec: TestSpec, lookUp: Lookup): Promise<ServerDefinition> {
   const { withStackImages } = await import('../../runtime/compose/unpacked-stack.ts');
   const images = await lookUp([system.stack?.compose, system.stack?.profile], (finder) =>
     finder.imagesOfStack(system.resolved),
@@ -58,7 +58,7 @@ async function withImagesOfStack(system: StackSystem, spec: TestSpec, lookUp: Lo
   return withStandIns(withStackImages(system, images, spec.trial !== undefined));
 }
 
-async function withImagesOfPlans(system: ContainerSystem, spec: TestSpec, lookUp: Lookup): Promise<ContainerSystem> {
+async function withImagesOfPlans(system: ServerDefinition, spec: TestSpec, lookUp: Lookup): Promise<ServerDefinition> {
   const plans = [spec, ...upgradedSpecsOf(spec)].flatMap((version) =>
     [...plansOf(system, version)].map(([id, plan]) =>
       databaseOfNode(system, id) ? plan : withNamedImage(plan, version),
@@ -78,8 +78,8 @@ async function withImagesOfPlans(system: ContainerSystem, spec: TestSpec, lookUp
 /** Beside an application that runs from the project, a role prefers its installed program to its image. */
 async function imageOrInstalled(
   finder: ImageFinder,
-  plan: ContainerPlan,
-  firstPlan: ContainerPlan,
+  plan: NodePlan,
+  firstPlan: NodePlan,
 ): Promise<UnpackedImage | undefined> {
   const [name] = [...(plan.entrypoint ?? []), ...(plan.command ?? [])];
   const isOptional = simulatedImageOf(firstPlan) === undefined && plan.simulator !== 'image';

@@ -10,7 +10,7 @@ import type { Registry } from '../../harness/run/resolved-test.ts';
 import type { FaultName } from '../../harness/spec/fault.ts';
 import type { RuntimeName } from '../../harness/spec/spec.ts';
 import { type Leak, leaks } from '../../harness/systems/native-leaks.ts';
-import { type ContainerSystem, installInstructions } from '../../harness/systems/server-definition.ts';
+import { installInstructions, type ServerDefinition } from '../../harness/systems/server-definition.ts';
 import type { OfKind, RegisteredSystem } from '../../harness/systems/target-kind.ts';
 import { firstPlan, runtimesFor } from '../../harness/systems/validate-target.ts';
 import { nemeses } from '../../nemesis/index.ts';
@@ -112,7 +112,7 @@ export async function inspectMachine(config: string | undefined, targetName?: st
   // Each runtime gets a column, and so does each third-party system, in its preferred available runtime.
   const faults = refusalsByNemesis([
     ...runtimes.map((name): RuntimeColumn => [name, loaded.get(name)!]),
-    ...containerSystems(registry).flatMap((each) =>
+    ...serverTargets(registry).flatMap((each) =>
       columnsOf(each)
         .slice(0, 1)
         .map(([, runtime]): RuntimeColumn => [each.name, runtime, each]),
@@ -128,7 +128,7 @@ export async function inspectMachine(config: string | undefined, targetName?: st
   };
   const general = [...prerequisites, ...findSupervisor(), ...findOptionPrograms()];
   const bySystem = new Map(
-    containerSystems(registry).map((system) => [
+    serverTargets(registry).map((system) => [
       system.name,
       findPrograms(system).map((each) => withSystemName(each, system.name)),
     ]),
@@ -148,11 +148,11 @@ const optionalForDocker: readonly string[] = [
   'disks',
 ];
 
-const containerSystems = (registry: Registry): readonly OfKind<'server'>[] =>
+const serverTargets = (registry: Registry): readonly OfKind<'server'>[] =>
   [...registry.targets.values()].filter((system) => system.kind === 'server');
 
 /** Finds the local programs from which a system's image is built. */
-function findPrograms(system: ContainerSystem): readonly Prerequisite[] {
+function findPrograms(system: ServerDefinition): readonly Prerequisite[] {
   const { image } = firstPlan(system);
   if (image === undefined || !('programs' in image)) return [];
   return image.programs.map((program) => ({

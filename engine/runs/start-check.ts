@@ -13,7 +13,7 @@ import { unrecorded } from '../../harness/run/memory-journal.ts';
 import type { ScenarioContext } from '../../harness/scenarios/scenario.ts';
 import { isSqlDatabase, sqlDescriptors } from '../../harness/systems/databases.ts';
 import { idlePlan } from '../../harness/systems/idle-plan.ts';
-import type { ContainerPlan, ContainerSystem, Placement } from '../../harness/systems/server-definition.ts';
+import type { NodePlan, Placement, ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { defineTarget } from '../config/define-server.ts';
 import { type AddedOptions, restartAfter } from '../simulator/restarts.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
@@ -39,7 +39,7 @@ const anyTable = `SELECT 1 FROM information_schema.tables WHERE table_type = 'BA
   AND table_schema NOT IN (${systemSchemas.join(', ')}) LIMIT 1`;
 
 export class TrialStart {
-  readonly #target: ContainerSystem;
+  readonly #target: ServerDefinition;
   readonly #obstacles: Obstacle[] = [];
   readonly #variables = new Set<string>();
   /** The application's nodes, without its databases. */
@@ -51,7 +51,7 @@ export class TrialStart {
   #skipsMigrations = false;
   #status: number | undefined;
 
-  constructor(target: ContainerSystem, onNotice: (message: string) => void) {
+  constructor(target: ServerDefinition, onNotice: (message: string) => void) {
     this.#target = target;
     this.#onNotice = onNotice;
   }
@@ -146,7 +146,7 @@ export class TrialStart {
     this.#obstacles.push({ part, message, variables: [...this.#variables] });
   }
 
-  #targetWithWorkarounds(): ContainerSystem {
+  #targetWithWorkarounds(): ServerDefinition {
     const { setUp, ...target } = this.#target;
     const databases = Object.entries(target.databases ?? {}).map(([name, database]) => {
       if (!isSqlDatabase(database) || !this.#skipsMigrations) return [name, database];
@@ -163,7 +163,7 @@ export class TrialStart {
     });
   }
 
-  #planOf(placement: Placement): ContainerPlan {
+  #planOf(placement: Placement): NodePlan {
     const plan = this.#target.plan(placement);
     this.#nodes.add(placement.id);
     for (const name of Object.keys({ ...this.#target.defaultEnvironment, ...plan.environment }))

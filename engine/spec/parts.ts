@@ -9,7 +9,7 @@ import type { Registry } from '../../harness/run/resolved-test.ts';
 import { checkUnmasked } from '../../harness/secrets/spec-secrets.ts';
 import { type TestSpec } from '../../harness/spec/spec.ts';
 import type { ExternalCluster } from '../../harness/systems/external-cluster.ts';
-import type { AnySystem, ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { AnySystem, ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';
 import { completeCluster } from '../../harness/systems/validate-cluster.ts';
 import { checkSystem } from '../../harness/systems/validate-target.ts';
@@ -25,7 +25,7 @@ export interface Parts<State = unknown, Config = unknown, B extends Body = Body,
    * The name of a target, or a target by value: a state machine, the result of defineTarget, or the result of
    * defineCluster. A state machine that is passed by value runs only in the simulator.
    */
-  readonly target?: string | NodeSystem<State, Config, B, D> | ContainerSystem | ExternalCluster | undefined;
+  readonly target?: string | NodeSystem<State, Config, B, D> | ServerDefinition | ExternalCluster | undefined;
   /** The name of a workload, or the result of defineWorkload or defineScenario. */
   readonly workload?: string | Workload | undefined;
   /** Names of nemeses, and results of defineNemesis. */

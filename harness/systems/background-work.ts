@@ -1,7 +1,7 @@
 /** Validates a target's `webhooks`, `notifications`, and `cron`, and names the nodes of cron commands. */
 
 import { asJson, checkFieldNames, checkName, type DefinitionError } from '../diagnostics/definition-checks.ts';
-import type { ContainerSystem } from './server-definition.ts';
+import type { ServerDefinition } from './server-definition.ts';
 
 const routePattern = /^(?:[A-Z]+ )?\/[^\s?#]*$/;
 const callPattern = /^(?:[A-Z]+ )?([a-z\d.-]+)(?:\/[^\s?#]*)?$/;
@@ -14,7 +14,7 @@ const isCommand = (value: unknown): boolean =>
 /** Returns the node on which one copy of a cron command runs, such as `sweep1`. */
 export const cronNodeOf = (name: string, copy: 0 | 1): string => `${name}${copy + 1}`;
 
-export function checkWebhooks({ webhooks = [] }: ContainerSystem, invalid: DefinitionError): void {
+export function checkWebhooks({ webhooks = [] }: ServerDefinition, invalid: DefinitionError): void {
   const expected = "a route without a query, such as 'POST /webhooks/stripe' or '/hooks/*'";
   if (!Array.isArray(webhooks)) throw invalid(`has invalid webhooks: expected an array, got ${asJson(webhooks)}`);
   for (const route of webhooks) {
@@ -23,7 +23,7 @@ export function checkWebhooks({ webhooks = [] }: ContainerSystem, invalid: Defin
   }
 }
 
-export function checkNotifications(system: ContainerSystem, invalid: DefinitionError): void {
+export function checkNotifications(system: ServerDefinition, invalid: DefinitionError): void {
   const { notifications = [], standIns } = system;
   const expected = "a host without a scheme, such as 'api.example.com' or 'POST api.example.com/v1/messages'";
   if (!Array.isArray(notifications))
@@ -38,7 +38,7 @@ export function checkNotifications(system: ContainerSystem, invalid: DefinitionE
 }
 
 /** @param roles All roles, including those of databases and stand-ins. */
-export function checkCron(system: ContainerSystem, roles: readonly string[], invalid: DefinitionError): void {
+export function checkCron(system: ServerDefinition, roles: readonly string[], invalid: DefinitionError): void {
   const { cron = {}, databases = {} } = system;
   const example = "{ command: ['node', 'sweep.js'] }";
   if (!isRecord(cron))

@@ -2,7 +2,7 @@
 
 import type { TestSpec } from '../spec/spec.ts';
 import { runsOnlyNode } from './node-command.ts';
-import { type ContainerPlan, type ImageSource, namedImage } from './server-definition.ts';
+import { type ImageSource, type NodePlan, namedImage } from './server-definition.ts';
 import type { UnpackedImage } from './unpacked-image.ts';
 
 export interface Ownership {
@@ -64,14 +64,14 @@ export type UnpackedImages = Readonly<Record<string, UnpackedImage>>;
 export const imageKeyOf = (source: WholeImage): string => JSON.stringify(source);
 
 /** Returns the image that the simulator needs for a plan. By default, a Node.js program runs from the project instead. */
-export function simulatedImageOf(plan: ContainerPlan): WholeImage | undefined {
+export function simulatedImageOf(plan: NodePlan): WholeImage | undefined {
   const { image, simulator } = plan;
   if (image === undefined || 'programs' in image) return undefined;
   return simulator === 'image' || !runsOnlyNode(plan) ? image : undefined;
 }
 
 /** Applies `--image` or `--dockerfile`. */
-export function withNamedImage(plan: ContainerPlan, spec: Pick<TestSpec, 'options'>): ContainerPlan {
+export function withNamedImage(plan: NodePlan, spec: Pick<TestSpec, 'options'>): NodePlan {
   const image = namedImage(spec);
   return image === undefined ? plan : { ...plan, image, simulator: 'image' };
 }
@@ -79,7 +79,7 @@ export function withNamedImage(plan: ContainerPlan, spec: Pick<TestSpec, 'option
 const withoutTrailingSlash = (path: string): string => path.replace(/(?<=.)\/+$/, '');
 
 /** Fills in the image's defaults as Docker does, and adds a mount for each volume that has none. */
-export function containerPlanOf(plan: ContainerPlan, settings: ContainerSettings): ContainerPlan {
+export function containerPlanOf(plan: NodePlan, settings: ContainerSettings): NodePlan {
   const { image } = settings;
   const { config } = image;
   const unmounted = [...new Set([...(plan.volumes ?? []), ...config.volumes].map(withoutTrailingSlash))].filter(
@@ -110,7 +110,7 @@ export function containerPlanOf(plan: ContainerPlan, settings: ContainerSettings
 }
 
 /** Returns the plan as it is unless its image has been unpacked. */
-export function withUnpackedImage(plan: ContainerPlan, images: UnpackedImages = {}): ContainerPlan {
+export function withUnpackedImage(plan: NodePlan, images: UnpackedImages = {}): NodePlan {
   const source = simulatedImageOf(plan);
   const image = source && images[imageKeyOf(source)];
   return image === undefined || plan.container !== undefined ? plan : containerPlanOf(plan, { image, mounts: [] });

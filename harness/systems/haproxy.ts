@@ -2,13 +2,13 @@
 
 import { SpecError } from '../diagnostics/bad-input.ts';
 import { type TestSpec } from '../spec/spec.ts';
-import { type BalancedPorts, type ContainerSystem, clientsFindNodes } from './server-definition.ts';
+import { type BalancedPorts, clientsFindNodes, type ServerDefinition } from './server-definition.ts';
 import type { TestedSystem } from './target-kind.ts';
 
 /** The node name recorded for ops that go through HAProxy, because clients cannot see which node replied. */
 export const haproxyId = 'haproxy';
 
-export const balancedPortsOf = ({ balancedPorts, clientPorts }: ContainerSystem): BalancedPorts =>
+export const balancedPortsOf = ({ balancedPorts, clientPorts }: ServerDefinition): BalancedPorts =>
   balancedPorts ?? Object.fromEntries(clientPorts.map((port) => [port, {}]));
 
 /** Throws a `SpecError` if HAProxy cannot run, or if the target's clients would bypass it. */

@@ -1,4 +1,4 @@
-import type { ContainerPlan } from './server-definition.ts';
+import type { NodePlan } from './server-definition.ts';
 
 /** Replaces a node that does not start. */
-export const idlePlan: ContainerPlan = { command: ['sh', '-c', 'echo idle; exec sleep 86400'], readyInLog: /idle/ };
+export const idlePlan: NodePlan = { command: ['sh', '-c', 'echo idle; exec sleep 86400'], readyInLog: /idle/ };

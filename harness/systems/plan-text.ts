@@ -1,8 +1,8 @@
 /** Finds the addresses and paths that a plan mentions. */
-import type { ContainerPlan } from './server-definition.ts';
+import type { NodePlan } from './server-definition.ts';
 
 /** Returns all the text in which a plan can give its node an address or a path. */
-export function textOfPlan(plan: ContainerPlan): string {
+export function textOfPlan(plan: NodePlan): string {
   const { entrypoint = [], command = [], restartCommand = [], processes = {}, environment = {}, files = {} } = plan;
   return [
     ...entrypoint,
@@ -15,7 +15,7 @@ export function textOfPlan(plan: ContainerPlan): string {
 }
 
 /** Returns the paths in a plan that start with `/`, `../`, or `~/`, except for those in the operating system's folders. */
-export function outsidePathsOf(plan: ContainerPlan): readonly string[] {
+export function outsidePathsOf(plan: NodePlan): readonly string[] {
   const paths = textOfPlan(plan).match(/(?<=^|[\s='",>])(?:\.\.|~)?(?:\/[\w.@+-]+)+/g) ?? [];
   return [...new Set(paths)].filter((path) => !/^\/(?:s?bin|dev|etc|lib\w*|proc|sys|usr)(?:\/|$)/.test(path));
 }

@@ -10,7 +10,7 @@ import { orList } from '../diagnostics/did-you-mean.ts';
 import { firstFlagSet } from '../options/spec-options.ts';
 import { type TestSpec } from '../spec/spec.ts';
 import { databaseOfNode } from './databases.ts';
-import { type ContainerPlan, type ImageSource, type Placement, programDirOf } from './server-definition.ts';
+import { type ImageSource, type NodePlan, type Placement, programDirOf } from './server-definition.ts';
 import type { TestedSystem } from './target-kind.ts';
 import { plansOf } from './validate-target.ts';
 
@@ -65,7 +65,7 @@ export const imageOrServer = (image: string, server: string, programDir: string 
  *
  * @throws SpecError if the plan would not run a server from the installation.
  */
-export function withProgramDir(plan: ContainerPlan, programDir: string | undefined): ContainerPlan {
+export function withProgramDir(plan: NodePlan, programDir: string | undefined): NodePlan {
   if (programDir === undefined) return plan;
   const { image, environment } = plan;
   if (image !== undefined && !('programs' in image)) {
@@ -89,7 +89,7 @@ export const withoutInheritedFolders = (path: string, replacement: string): stri
   path.replace(['', process.env.PATH, '/bin'].join(delimiter), () => delimiter + replacement);
 
 /** Returns the path of the server: the one of the plan's `installation`, or else its first program that is not a shell. */
-function serverOf(plan: ContainerPlan, image: MachineImage | undefined, programDir: string): string {
+function serverOf(plan: NodePlan, image: MachineImage | undefined, programDir: string): string {
   const { entrypoint = [], command = [], processes = { command: { command } } } = plan;
   const commands = Object.values(processes).map((each) => [...entrypoint, ...each.command]);
   const names = [...commands.flatMap((words) => words.slice(0, 1)), ...(image?.programs ?? []).map(({ name }) => name)];

@@ -171,7 +171,7 @@ export interface PlanInput extends Placement {
 }
 
 /** Describes the container or process of one node. It is created once and restarted after each kill. */
-export interface ContainerPlan {
+export interface NodePlan {
   /** The container image. Omit it if the nodes run only as local processes. */
   readonly image?: ImageSource;
   /** Overrides the image's entrypoint. */
@@ -480,7 +480,7 @@ export type BalancedPorts = Readonly<Record<number, BalancedPort>>;
 /**
  * A third-party server whose nodes ftest starts, in containers or as local processes. Create one with `defineTarget`.
  */
-export interface ContainerSystem extends ThirdPartySystem {
+export interface ServerDefinition extends ThirdPartySystem {
   /**
    * Whether the target supports `--tls`. Its plan must then use the placement's `tls`, and its clients the endpoint's.
    */
@@ -600,7 +600,7 @@ export interface ContainerSystem extends ThirdPartySystem {
   /** Returns the callbacks that observe the nodes of a role, if they are not the target's own. @internal */
   watcherOf?(
     role: string | undefined,
-  ): Pick<ContainerSystem, 'clientPorts' | 'ready' | 'status' | 'version' | 'versionInLog'> | undefined;
+  ): Pick<ServerDefinition, 'clientPorts' | 'ready' | 'status' | 'version' | 'versionInLog'> | undefined;
   /** The path of the cluster file that defines the target. Messages then name its lines. @internal */
   readonly clusterFile?: string;
   /** Set once the images of a simulated test have been unpacked. @internal */
@@ -608,11 +608,11 @@ export interface ContainerSystem extends ThirdPartySystem {
   /** Set by `defineStack`. Compose then starts the nodes, and `plan` is not used. */
   readonly stack?: StackSettings;
   /** Returns the plan for starting one node. It is also called with sample placements for validation. */
-  plan(placement: Placement): ContainerPlan;
+  plan(placement: Placement): NodePlan;
 }
 
 /** The definition of any kind of target, before it is registered. @internal */
-export type AnySystem = NodeSystem | ContainerSystem | ExternalCluster;
+export type AnySystem = NodeSystem | ServerDefinition | ExternalCluster;
 
 const thirdPartyRecoveryMs = 30_000;
 
@@ -634,7 +634,7 @@ export function defaultNodeCountOf(system: RegisteredSystem): number {
 
 /** Returns the names of the operations for which a cluster is large enough. */
 export const operationsOf = (
-  { operations = [] }: ContainerSystem,
+  { operations = [] }: ServerDefinition,
   { nodes }: Pick<TestSpec, 'nodes'>,
 ): readonly string[] => operations.filter(({ nodesMin = 1 }) => nodes >= nodesMin).map(({ name }) => name);
 
@@ -643,19 +643,19 @@ export const canStartCold = ({ isScenario }: TestSpec, system: TestedSystem | un
   system?.kind === 'server' && system.setUp === undefined && system.stack === undefined && !isScenario;
 
 /** Returns all ports that a target declares. */
-export const portsOf = ({ clientPorts, peerPorts }: ContainerSystem): readonly number[] => [
+export const portsOf = ({ clientPorts, peerPorts }: ServerDefinition): readonly number[] => [
   ...new Set([...clientPorts, ...peerPorts]),
 ];
 
 /** Returns the identity port mapping, for nodes that each have a separate network. */
-export const identityPorts = (system: ContainerSystem): Ports =>
+export const identityPorts = (system: ServerDefinition): Ports =>
   Object.fromEntries(portsOf(system).map((port) => [port, port]));
 
 /** The data folder of a node that has a separate file system. */
 export const defaultDataFolder = '/data';
 
 /** Returns the node's main client port, which the readiness check uses. */
-export const mainPortOf = (system: Pick<ContainerSystem, 'clientPorts' | 'clientPortsOf'>, id: string): number =>
+export const mainPortOf = (system: Pick<ServerDefinition, 'clientPorts' | 'clientPortsOf'>, id: string): number =>
   system.clientPortsOf?.(id).find((port) => system.clientPorts.includes(port)) ?? (system.clientPorts[0] as number);
 
 /** Returns the warning for a target that has never run against the real system. */
@@ -686,3 +686,9 @@ export interface ApplicationReply {
   // biome-ignore lint/suspicious/noExplicitAny: the fields depend on the application.
   readonly json: any;
 }
+
+/** @deprecated Use `ServerDefinition`. */
+export type ContainerSystem = ServerDefinition;
+
+/** @deprecated Use `NodePlan`. */
+export type ContainerPlan = NodePlan;

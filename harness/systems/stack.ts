@@ -7,7 +7,7 @@ import { asJson, checkName, type Fields } from '../diagnostics/definition-checks
 import { balanceOf, firstFlagSet, specOptions } from '../options/spec-options.ts';
 import { type Defined, targetWithBothNames } from '../spec/former-names.ts';
 import { type TestSpec } from '../spec/spec.ts';
-import type { ContainerSystem, ThirdPartySystem } from './server-definition.ts';
+import type { ServerDefinition, ThirdPartySystem } from './server-definition.ts';
 import { checkCommonFields, checkFields, checkStartTime, defaultsFor, thirdPartyFields } from './validate-target.ts';
 
 /** Selects a Compose stack, and the services that clients call. */
@@ -34,8 +34,8 @@ export interface StackSettings {
 export interface StackDefinition
   extends StackSettings,
     Partial<Omit<ThirdPartySystem, 'name'>>,
-    Pick<ContainerSystem, 'standIns' | 'startTime' | 'webhooks' | 'notifications' | 'isRefusal'>,
-    Pick<ContainerSystem, 'followsLeader' | 'canDelete' | 'operations'> {
+    Pick<ServerDefinition, 'standIns' | 'startTime' | 'webhooks' | 'notifications' | 'isRefusal'>,
+    Pick<ServerDefinition, 'followsLeader' | 'canDelete' | 'operations'> {
   /** The target's name. */
   readonly name: string;
 }
@@ -67,7 +67,7 @@ const stackFields: Fields<StackDefinition> = {
 };
 
 /** Returns a target without nodes or ports. They are added when a test resolves the Compose files. */
-export function completeStack(definition: StackDefinition): Defined<ContainerSystem> {
+export function completeStack(definition: StackDefinition): Defined<ServerDefinition> {
   const { compose, service, profile, quorums, allowNetwork, clients = {}, ...rest } = definition;
   checkName('target', rest.name);
   checkFields({ ...definition, clients }, stackFields);
@@ -80,7 +80,7 @@ export function completeStack(definition: StackDefinition): Defined<ContainerSys
     );
   }
   const services = Object.keys(clients) as ServiceName[];
-  const system: Defined<ContainerSystem> = {
+  const system: Defined<ServerDefinition> = {
     ...defaultsFor(clients),
     summary: `The Compose stack in ${[compose].flat().join(', ')}.`,
     defaultWorkload: services[0] ?? testCommands,
@@ -130,7 +130,7 @@ export function describeMissingVariables(system: object | undefined, spec: TestS
 }
 
 /** Throws a `SpecError` if a test's options do not fit its resolved stack. */
-export function checkStack({ name, clients, stack, roles = {} }: ContainerSystem, spec: TestSpec): void {
+export function checkStack({ name, clients, stack, roles = {} }: ServerDefinition, spec: TestSpec): void {
   const { workload } = spec;
   const option = firstFlagSet(spec, 'image', 'dockerfile', 'upgradeTo');
   if (option !== undefined || balanceOf(spec) === 'haproxy') {

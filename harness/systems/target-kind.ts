@@ -6,14 +6,14 @@ import { type Defined, targetWithBothNames } from '../spec/former-names.ts';
 import type { TestSpec } from '../spec/spec.ts';
 import type { ExternalCluster } from './external-cluster.ts';
 import type { ProgramSystem } from './program-system.ts';
-import type { AnySystem, ContainerSystem } from './server-definition.ts';
+import type { AnySystem, ServerDefinition } from './server-definition.ts';
 
 /** A target in a registry. */
 export type RegisteredSystem =
   /** Nodes that follow the contract of node-contract/node.ts. */
   | (Defined<NodeSystem> & { readonly kind: 'state-machine' })
   /** A third-party system whose nodes ftest starts, in containers or as processes. */
-  | (Defined<ContainerSystem> & { readonly kind: 'server' })
+  | (Defined<ServerDefinition> & { readonly kind: 'server' })
   /** A third-party cluster that is already running. */
   | (Defined<ExternalCluster> & { readonly kind: 'existing-cluster' });
 

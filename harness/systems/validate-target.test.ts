@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
-import type { ContainerPlan, Placement } from './server-definition.ts';
+import type { NodePlan, Placement } from './server-definition.ts';
 import { checkPlan, completeTarget, type TargetDefinition } from './validate-target.ts';
 
-const plan: ContainerPlan = { image: { image: 'toy:1' }, volumes: ['/data'], logFiles: ['/data/logs/node.log'] };
+const plan: NodePlan = { image: { image: 'toy:1' }, volumes: ['/data'], logFiles: ['/data/logs/node.log'] };
 
 const definition: TargetDefinition = {
   name: 'toy',
@@ -74,7 +74,7 @@ describe('a definition', () => {
 });
 
 describe('a plan', () => {
-  test.each<ContainerPlan>([
+  test.each<NodePlan>([
     plan,
     { ...plan, files: { '/etc/x': 'a', '/data/x': { text: 'b', once: true } } },
     { image: { dockerfile: 'Dockerfile' } },

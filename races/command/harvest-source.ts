@@ -8,7 +8,7 @@ import type { Test } from '../../harness/parts/test.ts';
 import { maskCredentials, registerCommand, registerEnvironment } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { databasePorts, descriptorOf, protocolOfUrl, urlsOf } from '../../harness/systems/databases.ts';
-import { type ContainerPlan, type ContainerSystem, identityPorts } from '../../harness/systems/server-definition.ts';
+import { identityPorts, type NodePlan, type ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { displayList, displayText, plural } from '../../history/display.ts';
 import { findProgram } from '../../runtime/installed.ts';
 import { projectHash } from '../../targets/real/databases/inputs.ts';
@@ -39,12 +39,12 @@ const host = '127.0.0.1';
 const modeVariable = /^(?:RAILS|RACK|NODE|APP)_ENV$/;
 
 interface FirstNode {
-  readonly plan: ContainerPlan;
+  readonly plan: NodePlan;
   readonly urls: Readonly<Record<string, string>>;
 }
 
 /** Plans the application's first node as if everything ran on localhost at its usual port. */
-function firstNodeOf({ roles = [], nodeIds, targetOptions }: Test, system: ContainerSystem): FirstNode {
+function firstNodeOf({ roles = [], nodeIds, targetOptions }: Test, system: ServerDefinition): FirstNode {
   const ports = identityPorts(system);
   const members = roles.flatMap(({ role, nodes }) => nodes.map((id) => ({ id, role, address: host, ports })));
   const first = members.find(({ role }) => roles.some((each) => each.role === role && each.hasClients));
@@ -62,19 +62,19 @@ function firstNodeOf({ roles = [], nodeIds, targetOptions }: Test, system: Conta
   return { plan, urls };
 }
 
-function programOf({ entrypoint = [], command = [], workingFolder = '.' }: ContainerPlan): string | undefined {
+function programOf({ entrypoint = [], command = [], workingFolder = '.' }: NodePlan): string | undefined {
   const [name] = [...entrypoint, ...command];
   return name && (name.includes('/') ? resolve(workingFolder, name) : findProgram(name));
 }
 
-function variablesOf({ plan, urls }: FirstNode, system: ContainerSystem): Record<string, string> {
+function variablesOf({ plan, urls }: FirstNode, system: ServerDefinition): Record<string, string> {
   registerEnvironment({ ...system.defaultEnvironment, ...plan.environment });
   const usual = Object.values(urls).map((url) => [descriptorOf(protocolOfUrl(url))!.urlVariable, url]);
   const own = Object.entries(plan.environment ?? {}).filter(([name]) => !modeVariable.test(name));
   return Object.fromEntries([...usual.reverse(), ...own]);
 }
 
-function checkTarget({ spec }: Test, { databases = {}, stack }: ContainerSystem): void {
+function checkTarget({ spec }: Test, { databases = {}, stack }: ServerDefinition): void {
   if (stack !== undefined || Object.values(databases).some(({ image }) => image !== undefined))
     throw SpecError.unsupported(
       '--harvest runs the suite with installed databases, not with images: use --test or --har',
@@ -164,7 +164,7 @@ export async function harvestSourceOf(
   selection?: TestSelection,
 ): Promise<RequestSource> {
   if (command.trim() === '') throw SpecError.missingValue('--harvest needs a command');
-  const system = test.system as ContainerSystem;
+  const system = test.system as ServerDefinition;
   checkTarget(test, system);
   registerCommand(command);
   const notify = (message: string): void => void emit({ type: 'runtime', message });

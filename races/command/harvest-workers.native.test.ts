@@ -1,13 +1,13 @@
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { type ContainerSystem, defineTarget, type RaceResults, races } from '../../index.ts';
+import { defineTarget, type RaceResults, races, type ServerDefinition } from '../../index.ts';
 import { canSimulate, folderWith } from '../../targets/real/databases/testing/target.ts';
 
 const fixture = (name: string): string => fileURLToPath(new URL(`testing/harvest/${name}`, import.meta.url));
 
 const program = fixture('node/queue.mjs');
 
-const targetOf = (hasWorker: boolean): ContainerSystem =>
+const targetOf = (hasWorker: boolean): ServerDefinition =>
   defineTarget({
     name: 'harvested',
     roles: { app: { nodes: 1 }, ...(hasWorker && { worker: { nodes: 1, clients: false } }) },
@@ -20,7 +20,7 @@ const targetOf = (hasWorker: boolean): ContainerSystem =>
     }),
   });
 
-function searchUntilJobFinding(target: ContainerSystem): Promise<RaceResults> {
+function searchUntilJobFinding(target: ServerDefinition): Promise<RaceResults> {
   const found = new AbortController();
   return races({
     target,

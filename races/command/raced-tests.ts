@@ -11,7 +11,7 @@ import { formatInstant } from '../../harness/options/value-types.ts';
 import { resolveTest } from '../../harness/run/resolved-test.ts';
 import { commandWorkload } from '../../harness/scenarios/scenario.ts';
 import { type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
-import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { roleOfHost } from '../../harness/systems/stand-ins.ts';
 import type { TestSelection } from '../model/harvest/harvest.ts';
 import type { RaceResults } from '../model/verdict.ts';
@@ -35,7 +35,7 @@ const testMsMax = 3_600_000;
 export function racedTestOf({ spec: given, registry, test }: Prepared): RacedTest {
   const spec = { ...given, opTimeoutMs: testMsMax };
   const { nodeNames: _, roles, ...unnamed } = spec;
-  const { webhooks, notifications, cron, stack, databases = {}, standIns = {} } = test.system as ContainerSystem;
+  const { webhooks, notifications, cron, stack, databases = {}, standIns = {} } = test.system as ServerDefinition;
   const withCopies = (nodes: number): TestSpec =>
     (stack === undefined &&
       !roles?.[0]?.hasQuorum &&

@@ -11,7 +11,7 @@ import { specOptions } from '../../harness/options/spec-options.ts';
 import type { Workload } from '../../harness/parts/test-parts.ts';
 import { registerCommand } from '../../harness/secrets/secrets.ts';
 import { type TestSpec } from '../../harness/spec/spec.ts';
-import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { unnamedStack } from '../../harness/systems/stack.ts';
 import type { RaceSettings } from '../model/results.ts';
 import type { RaceResults } from '../model/verdict.ts';
@@ -20,7 +20,7 @@ import { defaultAcceptedFile, isAcceptedBy, readAccepted } from './accepted-file
 /** The options of `ftest races`. */
 export interface RacesOptions extends Omit<LibraryOptions<'races'>, 'workload'>, Controls {
   /** The name of a target in the config file, or the result of defineTarget or defineStack. With `compose`, it is `stack`. */
-  readonly target: string | ContainerSystem;
+  readonly target: string | ServerDefinition;
   /** The name of a scenario, or the result of defineScenario. Default: all of the target's scenarios. */
   readonly workload?: string | Workload | undefined;
 }

@@ -16,7 +16,7 @@ import { defineScenario } from '../../harness/parts/scenario-workload.ts';
 import { undigested } from '../../harness/run/memory-journal.ts';
 import type { ScenarioContext } from '../../harness/scenarios/scenario.ts';
 import { maskSecrets, registerCommand } from '../../harness/secrets/secrets.ts';
-import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { displayText } from '../../history/display.ts';
 import { startHere } from '../../runtime/os/start-client.ts';
 import { runTestCommand } from '../../runtime/user-tests/test-process.ts';
@@ -28,7 +28,7 @@ import { RecordingProxy } from './recording-proxy.ts';
 
 export interface RecordOptions extends LibraryOptions<'record'>, Controls {
   /** The name of a target in the config file, or the result of defineTarget. */
-  readonly target: string | ContainerSystem;
+  readonly target: string | ServerDefinition;
   /** Gets the address of each role with clients, once the application is ready. */
   readonly onListening?: ((urls: TestUrls) => void) | undefined;
 }
@@ -80,7 +80,7 @@ async function prepareProcesses(input: object): Promise<PreparedTest<'races'>> {
   } catch (error) {
     const simulated = await prepareTest('races', { ...input, runtime: 'sim' }).catch(() => undefined);
     if (simulated === undefined || runsAsProcesses(simulated)) throw error;
-    const { name, standIns = {} } = simulated.test.system as ContainerSystem;
+    const { name, standIns = {} } = simulated.test.system as ServerDefinition;
     const obstacle =
       Object.keys(standIns).length > 0
         ? 'it has stand-ins, and would call the real services'
@@ -139,7 +139,7 @@ class RecordSession {
       urls.set(role, await proxy.serve(role, url(role), urls.size === 0 ? port : 0));
     this.#isListening = true;
     this.#onListening?.(urls);
-    const databases = Object.keys((test.system as ContainerSystem).databases ?? {});
+    const databases = Object.keys((test.system as ServerDefinition).databases ?? {});
     const allUrls = new Map([...urls, ...databases.map((name) => [name, url(name)] as const)]);
     const problem = await Promise.race([
       aborted(this.#session.signal),

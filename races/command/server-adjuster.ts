@@ -8,7 +8,7 @@ import { SupervisorNeeded } from '../../harness/diagnostics/supervisor-needed.ts
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { isSupervisorPlatform } from '../../harness/systems/native-platform.ts';
-import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { displayText } from '../../history/display.ts';
 import { readHarvest, type StoredHarvest } from '../harvest/stored-harvest.ts';
 import { furtherVariablesOf } from '../harvest/suite-variables.ts';
@@ -64,7 +64,7 @@ function withAdjustments(test: RacedTest, adjustments: ServerAdjustments): Raced
   return { ...test, spec: adjusted(test.spec), withTwoCopies: test.withTwoCopies && adjusted(test.withTwoCopies) };
 }
 
-function remediesOf(harvest: StoredHarvest, { defaultEnvironment = {} }: ContainerSystem): Remedies {
+function remediesOf(harvest: StoredHarvest, { defaultEnvironment = {} }: ServerDefinition): Remedies {
   const { server, variables, usesSqlite = false, isSqliteOfPython = false } = harvest;
   const { ofShell, withheld } = furtherVariablesOf(variables);
   return {
@@ -90,7 +90,7 @@ export class ServerAdjuster {
     const source = tests.map(({ spec }) => spec.trial!.source).find((each) => each.kind === 'harvest');
     if (source === undefined) return attempt(tests);
     const harvest = readHarvest(source.folder);
-    this.#search ??= new AdjustmentSearch(harvest.server.adjustments, remediesOf(harvest, system as ContainerSystem));
+    this.#search ??= new AdjustmentSearch(harvest.server.adjustments, remediesOf(harvest, system as ServerDefinition));
     const search = this.#search;
     for (;;) {
       const outcome = await attempt(tests.map((test) => withAdjustments(test, search.current)));

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { ContainerPlan } from '../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../harness/systems/server-definition.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -55,11 +55,7 @@ export const recordingVariables = (folder: string, logFolder: string, given: Var
 export type Files = readonly (readonly [path: string, text: string])[];
 
 /** Loads the adapters into a simulated node. No file of the project changes, so production never has this code. */
-export const withAdapters = (
-  plan: ContainerPlan,
-  variables: Record<string, string>,
-  files: Files = [],
-): ContainerPlan => ({
+export const withAdapters = (plan: NodePlan, variables: Record<string, string>, files: Files = []): NodePlan => ({
   ...plan,
   files: {
     ...plan.files,

@@ -5,7 +5,7 @@ import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { type GapCode, gapKinds } from '../model/gaps.ts';
 import type { RequestSource } from '../model/request-source.ts';
 import type { Experiment, Observation, Trial, TrialReport } from '../model/trial.ts';
@@ -22,9 +22,9 @@ export interface RacedTest {
   readonly withTwoCopies?: TestSpec | undefined;
   /** The roles that have no clients, and are neither databases nor stand-ins. */
   readonly workerRoles?: readonly string[];
-  readonly webhooks?: ContainerSystem['webhooks'];
-  readonly notifications?: ContainerSystem['notifications'];
-  readonly cron?: ContainerSystem['cron'];
+  readonly webhooks?: ServerDefinition['webhooks'];
+  readonly notifications?: ServerDefinition['notifications'];
+  readonly cron?: ServerDefinition['cron'];
 }
 
 export type RunSpec = (spec: TestSpec) => Promise<Results>;

@@ -2,12 +2,12 @@
 
 import { getOrInsert } from '../../checkers/group-by.ts';
 import type { Link } from '../../harness/spec/fault.ts';
-import type { ContainerPlan, ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { NodePlan, ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { plansOf } from '../../harness/systems/validate-target.ts';
 import { matchesKnown } from '../model/known-programs.ts';
 import type { TrialSetting } from './setting.ts';
 
-const runsProxy = ({ entrypoint, command, container }: ContainerPlan): boolean =>
+const runsProxy = ({ entrypoint, command, container }: NodePlan): boolean =>
   matchesKnown(
     'proxyCommand',
     [entrypoint, command, container?.image.config.command].flatMap((words) => words?.[0] ?? []),
@@ -29,7 +29,8 @@ export class CallGraph {
       setting.nodes.some(({ node, url, standIn }) => node === id && (url ?? standIn) !== undefined);
     const inner = setting.test.roles?.flatMap(({ nodes, hasClients }) => (hasClients ? [] : nodes));
     this.#innerNodes = new Set(inner?.filter((id) => !isService(id)));
-    const plans = this.#innerNodes.size === 0 ? [] : plansOf(setting.test.system as ContainerSystem, setting.test.spec);
+    const plans =
+      this.#innerNodes.size === 0 ? [] : plansOf(setting.test.system as ServerDefinition, setting.test.spec);
     this.#proxies = [...plans].flatMap(([id, plan]) => (runsProxy(plan) ? id : []));
   }
 

@@ -1,7 +1,7 @@
 import type { CredentialFinder } from '../../application/credentials/credential-finder.ts';
 import type { Test } from '../../harness/parts/test.ts';
 import type { Scenario, ScenarioContext } from '../../harness/scenarios/scenario.ts';
-import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 import type { NamedNode } from '../../runtime/cluster/addresses.ts';
 import type { Holds } from '../../runtime/holds/holds.ts';
 import type { StartClient } from '../../runtime/os/start-client.ts';
@@ -37,7 +37,7 @@ export interface ServerOutput {
 export interface TrialSetting {
   readonly trial: Trial;
   readonly test: Test;
-  readonly system: ContainerSystem;
+  readonly system: ServerDefinition;
   /** The user's scenario. It is not used if the test has a command. */
   readonly scenario: Scenario;
   /** The context of the scenario as which the whole trial runs. */

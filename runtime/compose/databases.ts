@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { allDescriptors, type Database } from '../../harness/systems/databases.ts';
 import type { ServerContainer } from '../../harness/systems/descriptors/descriptor.ts';
-import type { ContainerPlan } from '../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../harness/systems/server-definition.ts';
 import { contentOf } from './variables.ts';
 
 export interface ServiceDatabase {
@@ -19,14 +19,14 @@ export interface ServiceDatabase {
 }
 
 /** Reads a secret, a config, or a file of a bind mount. */
-function mountedTextOf({ container }: ContainerPlan, path: string): string | undefined {
+function mountedTextOf({ container }: NodePlan, path: string): string | undefined {
   const mount = container?.mounts.findLast(({ target }) => `${path}/`.startsWith(`${target}/`));
   if (mount?.kind === 'text') return mount.text;
   return mount?.kind === 'bind' ? contentOf(mount.source + path.slice(mount.target.length)) : undefined;
 }
 
 /** Replaces `$NAME`, its form with a default, and `$(cat FILE)`. */
-function expand(word: string, plan: ContainerPlan): string {
+function expand(word: string, plan: NodePlan): string {
   const ofVariable = (_: string, plain = '', braced = '', fallback = ''): string =>
     plan.environment?.[plain || braced] || fallback;
   return word
@@ -35,7 +35,7 @@ function expand(word: string, plan: ContainerPlan): string {
 }
 
 /** Splits a script into words too. */
-function wordsOf(plan: ContainerPlan): readonly string[] {
+function wordsOf(plan: NodePlan): readonly string[] {
   const words = [...(plan.entrypoint ?? []), ...(plan.command ?? [])];
   const scriptAt = words.findIndex((_, i) => /^-\w*c$/.test(words[i - 1] ?? '') && /sh$/.test(words[i - 2] ?? ''));
   if (scriptAt < 0) return words;
@@ -45,7 +45,7 @@ function wordsOf(plan: ContainerPlan): readonly string[] {
 }
 
 /** Returns the mounted files that the command names, and those that MySQL reads by itself. */
-function settingFilesOf(plan: ContainerPlan): readonly string[] {
+function settingFilesOf(plan: NodePlan): readonly string[] {
   const mounted = (plan.container?.mounts ?? []).flatMap((mount) => {
     const names = mount.kind === 'bind' ? orUndefined(() => readdirSync(mount.source).sort()) : undefined;
     return names?.map((name) => `${mount.target}/${name}`) ?? mount.target;
@@ -54,7 +54,7 @@ function settingFilesOf(plan: ContainerPlan): readonly string[] {
   return [...mounted.filter((path) => /^\/etc\/.*\.cnf$/.test(path)), ...named];
 }
 
-function describe(plan: ContainerPlan, environment: ServiceDatabase['environment']): ServerContainer {
+function describe(plan: NodePlan, environment: ServiceDatabase['environment']): ServerContainer {
   const words = wordsOf(plan);
   const files = settingFilesOf(plan).flatMap((path) => mountedTextOf(plan, path) ?? []);
   const lines = files.flatMap((text) => text.split(/\r?\n/)).map((line) => line.trim().split(/(?:\s*=\s*|\s+)(.*)/));
@@ -72,7 +72,7 @@ function describe(plan: ContainerPlan, environment: ServiceDatabase['environment
 }
 
 /** Returns the programs that a container starts. The entry scripts of servers take a command that has only options or a file. */
-function programsOf(plan: ContainerPlan): readonly string[] {
+function programsOf(plan: NodePlan): readonly string[] {
   const { command: [first = ''] = [], container } = plan;
   const words = wordsOf(plan);
   const implied = /^-|\.conf$/.test(first) ? container?.image.config.command[0] : first;
@@ -82,7 +82,7 @@ function programsOf(plan: ContainerPlan): readonly string[] {
 }
 
 /** Returns undefined unless the plan starts a server that has all of its data, unlike a replica or a shard. */
-export function databaseOfPlan(plan: ContainerPlan, isRaceSearch: boolean): ServiceDatabase | undefined {
+export function databaseOfPlan(plan: NodePlan, isRaceSearch: boolean): ServiceDatabase | undefined {
   const programs = programsOf(plan);
   const descriptor = allDescriptors.find(({ container }) => container.programs.some((name) => programs.includes(name)));
   if (descriptor === undefined) return undefined;

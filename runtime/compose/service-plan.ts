@@ -1,6 +1,6 @@
 /** Translates a container of a stack into the plan that the simulator starts. */
 import { containerPlanOf } from '../../harness/systems/container-settings.ts';
-import type { ContainerPlan } from '../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../harness/systems/server-definition.ts';
 import type { UnpackedImage } from '../../harness/systems/unpacked-image.ts';
 import { extraHostsOf, unescaped } from './project.ts';
 import { mountsOf } from './service-mounts.ts';
@@ -10,7 +10,7 @@ import type { Stack } from './stack.ts';
 export type StackImages = Readonly<Record<string, UnpackedImage>>;
 
 /** Returns the plan of each container, by its id. */
-export function plansOfStack(stack: Stack, images: StackImages): ReadonlyMap<string, ContainerPlan> {
+export function plansOfStack(stack: Stack, images: StackImages): ReadonlyMap<string, NodePlan> {
   const mounts = mountsOf(stack, images);
   return new Map(
     stack.containers.map(({ id, name, service }) => {
@@ -19,7 +19,7 @@ export function plansOfStack(stack: Stack, images: StackImages): ReadonlyMap<str
       const variables = Object.entries(environment).flatMap(([key, value]) =>
         value === null ? [] : [[key, unescaped(value)]],
       );
-      const plan: ContainerPlan = {
+      const plan: NodePlan = {
         image: { image: image.name },
         // The service's own policy is applied when it exits.
         restart: 'always',

@@ -5,7 +5,7 @@ import { dirname, resolve } from 'node:path';
 import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { databasePorts } from '../../harness/systems/databases.ts';
-import type { ContainerPlan, ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { NodePlan, ServerDefinition } from '../../harness/systems/server-definition.ts';
 import type { StackSettings, Variables } from '../../harness/systems/stack.ts';
 import { isPort } from '../../harness/systems/validate-target.ts';
 import { obstaclesToCopying, rootsToCopy } from './bind-mounts.ts';
@@ -46,7 +46,7 @@ export interface Stack {
   readonly exposed?: ReadonlyMap<string, readonly number[]>;
   /** Both are by container, and present if the images have been unpacked. */
   readonly databases?: ReadonlyMap<string, ServiceDatabase>;
-  readonly plans?: ReadonlyMap<string, ContainerPlan>;
+  readonly plans?: ReadonlyMap<string, NodePlan>;
 }
 
 export type StackFiles = Pick<Stack, 'compose' | 'folder' | 'project' | 'variables'>;
@@ -54,7 +54,7 @@ export type StackFiles = Pick<Stack, 'compose' | 'folder' | 'project' | 'variabl
 /** The time limit for dependencies, one-shot services, and health checks together. */
 export const startTimeoutMs = 600_000;
 
-export type StackSystem = ContainerSystem & { readonly resolved: Stack };
+export type StackSystem = ServerDefinition & { readonly resolved: Stack };
 
 const nodesMax = 99;
 
@@ -171,7 +171,7 @@ export function withImagePorts(stack: Stack, exposed: ReadonlyMap<string, readon
 }
 
 /** Adds a resolved stack's nodes and ports to its target. Each service is a role. */
-export function withResolvedStack(system: ContainerSystem, stack: Stack): StackSystem {
+export function withResolvedStack(system: ServerDefinition, stack: Stack): StackSystem {
   const nodes = stack.containers.filter(({ isNode }) => isNode);
   const portsOf = (id: string): readonly number[] => nodes.find((node) => node.id === id)?.ports ?? [];
   const clientPorts = [...new Set(nodes.flatMap(({ ports }) => ports))];

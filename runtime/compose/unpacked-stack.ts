@@ -1,12 +1,12 @@
 /** Adds to a stack's target what only its images reveal: ports, plans, and databases. */
 
 import { descriptorOfKind } from '../../harness/systems/databases.ts';
-import type { ContainerPlan } from '../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../harness/systems/server-definition.ts';
 import { databaseOfPlan, type ServiceDatabase } from './databases.ts';
 import { plansOfStack, type StackImages } from './service-plan.ts';
 import { type Stack, type StackContainer, type StackSystem, withImagePorts, withResolvedStack } from './stack.ts';
 
-type Plans = ReadonlyMap<string, ContainerPlan>;
+type Plans = ReadonlyMap<string, NodePlan>;
 
 const escaped = (text: string): string => text.replaceAll('$', () => '$$');
 
@@ -22,7 +22,7 @@ function databasesOf({ containers }: Stack, plans: Plans, isRaceSearch: boolean)
 }
 
 /** The service itself changes, so that Docker confirms a finding with the same settings. */
-function withAccess(container: StackContainer, database: ServiceDatabase, plan: ContainerPlan): StackContainer {
+function withAccess(container: StackContainer, database: ServiceDatabase, plan: NodePlan): StackContainer {
   const { service } = container;
   const command = database.arguments.length > 0 && {
     command: [...(plan.command ?? []), ...database.arguments].map(escaped),
@@ -44,7 +44,7 @@ export function standsAlone({ databases = new Map() }: Stack, { id, service }: S
   );
 }
 
-function withCachedStart(plan: ContainerPlan, stack: Stack, container: StackContainer): ContainerPlan {
+function withCachedStart(plan: NodePlan, stack: Stack, container: StackContainer): NodePlan {
   const database = stack.databases?.get(container.id);
   if (database === undefined || !descriptorOfKind(database).isSql || !standsAlone(stack, container)) return plan;
   const { mounts, image, hostName = container.id } = plan.container!;

@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
-import type { ContainerPlan } from '../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../harness/systems/server-definition.ts';
 import type { Credentials, TlsFiles } from '../../harness/systems/tls.ts';
 import { findProgram } from '../installed.ts';
 
@@ -83,7 +83,7 @@ export async function makeCertificates(hosts: ReadonlyMap<string, readonly strin
 }
 
 /** Returns the credential files to add to a plan. */
-export const credentialFilesOf = (paths: TlsFiles, { ca, cert, key }: Credentials): ContainerPlan['files'] => ({
+export const credentialFilesOf = (paths: TlsFiles, { ca, cert, key }: Credentials): NodePlan['files'] => ({
   [paths.caFile]: ca,
   [paths.certFile]: cert,
   [paths.keyFile]: { text: key, secret: true },

@@ -3,7 +3,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import { cronNodeOf } from '../../harness/systems/background-work.ts';
-import type { ContainerPlan } from '../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../harness/systems/server-definition.ts';
 import { truncate } from '../../history/display.ts';
 import type { CronCommands, CronRun } from '../../races/trial/setting.ts';
 import type { Sandbox } from '../pods/sandbox.ts';
@@ -13,7 +13,7 @@ const lineLengthMax = 200;
 const errorLine = /^\S*(?:error|exception)\b|^fatal\b/i;
 
 /** Returns a plan that runs a command with the variables, files, and working folder of a node's plan. */
-export function cronPlanOf(plan: ContainerPlan, command: readonly string[]): ContainerPlan {
+export function cronPlanOf(plan: NodePlan, command: readonly string[]): NodePlan {
   const { entrypoint: _entrypoint, processes: _processes, initialize: _initialize, ...shared } = plan;
   return { ...shared, command, restartCommand: command };
 }

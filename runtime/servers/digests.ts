@@ -8,7 +8,7 @@ import {
   type ReplicaDigest,
 } from '../../checkers/properties/convergence.ts';
 import type { Execution } from '../../harness/results/execution.ts';
-import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { describeError, withTimeout } from '../with-timeout.ts';
 import type { SystemNode } from './system-node.ts';
 
@@ -56,7 +56,7 @@ function absenceOf({ up, paused, isRemoved }: SystemNode): Absence | undefined {
 
 /** @param replicas The nodes that should have a digest. The target is also asked for those of the other nodes. */
 export async function observeDigests(
-  system: ContainerSystem,
+  system: ServerDefinition,
   nodes: readonly SystemNode[],
   replicas: readonly SystemNode[],
   settled: DigestSource['hasSettled'],

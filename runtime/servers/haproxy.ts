@@ -11,9 +11,9 @@ import { clientNodesOf } from '../../harness/systems/roles.ts';
 import type {
   BalancedPort,
   BalancedPorts,
-  ContainerPlan,
-  ContainerSystem,
   Member,
+  NodePlan,
+  ServerDefinition,
 } from '../../harness/systems/server-definition.ts';
 import { type TlsFiles, tlsFilesBeside } from '../../harness/systems/tls.ts';
 import { auxiliaryCallbacksOf, type ClusterCallbacks } from '../pods/node.ts';
@@ -22,17 +22,17 @@ import { type Certificates, credentialFilesOf } from './certificates.ts';
 import { SystemNode, type SystemSandbox } from './system-node.ts';
 
 export interface HaproxyOptions {
-  readonly system: ContainerSystem;
+  readonly system: ServerDefinition;
   readonly test: Test;
   readonly members: readonly Member[];
   readonly pod: Pod;
   readonly certificates: Certificates | undefined;
   readonly callbacks: ClusterCallbacks;
-  sandboxOf(plan: ContainerPlan): Promise<SystemSandbox>;
+  sandboxOf(plan: NodePlan): Promise<SystemSandbox>;
 }
 
 /** Returns the ports on which HAProxy listens, starting with the system's main port. */
-export const haproxyPorts = (system: ContainerSystem): readonly number[] => [
+export const haproxyPorts = (system: ServerDefinition): readonly number[] => [
   ...new Set([system.clientPorts[0] as number, ...Object.keys(balancedPortsOf(system)).map(Number)]),
 ];
 
@@ -73,7 +73,7 @@ interface Balancing {
  * HAProxy proxies connections instead of requests, so it never resends a request or answers for a node, and TLS is end
  * to end. A failure that a client considers definite therefore still is.
  */
-function haproxyPlan(balancing: Balancing): ContainerPlan {
+function haproxyPlan(balancing: Balancing): NodePlan {
   const sections = [
     [
       ...['global', 'log stdout format raw daemon'],

@@ -15,9 +15,9 @@ import { maskSecrets, registerCommand } from '../../harness/secrets/secrets.ts';
 import { cacheFolder } from '../../harness/support/cache-folder.ts';
 import type { PreparedData } from '../../harness/systems/databases.ts';
 import {
-  type ContainerPlan,
   defaultDataFolder,
   type Endpoint,
+  type NodePlan,
   type Preparation,
 } from '../../harness/systems/server-definition.ts';
 import { tlsFilesBeside } from '../../harness/systems/tls.ts';
@@ -69,7 +69,7 @@ export interface NewVolumes {
   /** Default: a migration is an ordinary process of this machine. */
   readonly migration?: IsolatedMigration | undefined;
   /** Returns another sandbox with the same volumes. */
-  sandboxFor(plan: ContainerPlan): Sandbox;
+  sandboxFor(plan: NodePlan): Sandbox;
   /** Returns an archive of a volume. */
   pack(folder: string): Promise<Buffer>;
   unpack(folder: string, archive: Buffer): Promise<void>;
@@ -101,7 +101,7 @@ export function withCommand(
 
 /** Fills a node's volumes from the cache, or otherwise runs `initialize` and caches its result. */
 export async function fillVolumes(
-  plan: ContainerPlan,
+  plan: NodePlan,
   endpoint: Endpoint,
   access: NewVolumes,
 ): Promise<PreparedData | undefined> {
@@ -125,7 +125,7 @@ export async function fillVolumes(
   });
   const execute: Execute = (command, environment, servers) =>
     withScratchServers(servers, () => (migration?.execute ?? executeHere)(command, environment, servers));
-  const create = async (each: ContainerPlan, path: string): Promise<PreparedData | undefined> => {
+  const create = async (each: NodePlan, path: string): Promise<PreparedData | undefined> => {
     const prepared = await runInitializer(each, access.sandboxFor, endpoint, execute);
     const files = migration && each.preparation ? migration.generatedFiles() : [];
     if (files !== undefined)
@@ -163,7 +163,7 @@ const reuseNotice = ({ createdAtMs }: Entry, isIsolated: boolean): string =>
   `reusing the result of an earlier migration, which ran at ${new Date(createdAtMs).toISOString().slice(0, 16)}Z; the ${isIsolated ? "repository's files" : "database's inputs"} decide when it runs again\n`;
 
 /** @param changedPath The path that has made the cached data obsolete, if it is known. */
-export function preparingNotice({ preparation }: ContainerPlan, changedPath?: string): string {
+export function preparingNotice({ preparation }: NodePlan, changedPath?: string): string {
   const activity = preparation?.activity ? `: ${preparation.activity}` : '';
   const reason = changedPath === undefined ? '' : `, because ${changedPath} has changed`;
   registerCommand(activity);
@@ -176,14 +176,14 @@ const entryNameOf = (installation: string, key: unknown): string =>
     .digest('hex');
 
 /** A prepared plan has its own key, because its ports and folder may differ in each run. */
-export const entryPathOf = (plan: ContainerPlan, installation: string, seesReads = false): string =>
+export const entryPathOf = (plan: NodePlan, installation: string, seesReads = false): string =>
   join(entryFolder(), entryNameOf(installation, plan.preparation?.key(seesReads) ?? initializerOf(plan)));
 
 /** Returns the plan that creates a database's empty data, and the path of its entry. */
 export function emptyDataOf(
-  { preparation, ...plan }: ContainerPlan,
+  { preparation, ...plan }: NodePlan,
   installation: string,
-): { readonly plan: ContainerPlan; readonly path: string } | undefined {
+): { readonly plan: NodePlan; readonly path: string } | undefined {
   if (preparation === undefined) return undefined;
   const { command, key } = preparation.emptyData;
   return { plan: { ...plan, initialize: command }, path: join(emptyEntryFolder(), entryNameOf(installation, key)) };
@@ -215,7 +215,7 @@ const executeHere: Execute = async ([program = '', ...args], env) => {
 };
 
 /** The certificates are left out, because they differ in each run. */
-function initializerOf(plan: ContainerPlan): ContainerPlan {
+function initializerOf(plan: NodePlan): NodePlan {
   const { initialize = [], processes: _, files = {}, ...rest } = plan;
   const certificates = Object.values(tlsFilesBeside(defaultDataFolder));
   const paths = filesOutsideVolumes(plan).filter((path) => !certificates.includes(path));
@@ -225,7 +225,7 @@ function initializerOf(plan: ContainerPlan): ContainerPlan {
 
 /** Runs the plan's `initialize` command to its end, together with its preparation. */
 export async function runInitializer(
-  plan: ContainerPlan,
+  plan: NodePlan,
   sandboxFor: NewVolumes['sandboxFor'],
   server: Parameters<Preparation['run']>[0],
   execute: Execute,

@@ -1,7 +1,7 @@
 /** The files that a plan adds to a node's image, with their locations and when each is written. */
-import type { ContainerPlan } from '../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../harness/systems/server-definition.ts';
 
-type Plan = Pick<ContainerPlan, 'files' | 'volumes'>;
+type Plan = Pick<NodePlan, 'files' | 'volumes'>;
 
 export interface PlannedFile {
   /** The absolute path as the node sees it. */
@@ -28,7 +28,7 @@ export const filesOutsideVolumes = (plan: Plan): readonly string[] =>
   filesToWrite(plan, true).flatMap(({ path, volume }) => (volume === undefined ? [path] : []));
 
 /** Returns the plan for a node that has run before, and so may have changed the files that are marked `once`. */
-export function withoutInitialFiles(plan: ContainerPlan): ContainerPlan {
+export function withoutInitialFiles(plan: NodePlan): NodePlan {
   const files = Object.entries(plan.files ?? {}).filter(([, file]) => typeof file === 'string' || !file.once);
   return { ...plan, files: Object.fromEntries(files) };
 }

@@ -5,7 +5,7 @@
  */
 
 import type { DamagedFile, FileDamage } from '../../harness/spec/fault.ts';
-import type { ContainerPlan } from '../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../harness/systems/server-definition.ts';
 import type { Attached } from '../os/shell.ts';
 import { expectState, killedCode, type Processes, type Sandbox, type SandboxState } from '../pods/sandbox.ts';
 import { filesOutsideVolumes } from './planned-files.ts';
@@ -24,8 +24,8 @@ export type PlanSandbox<ProgramSandbox> = { readonly sandbox: Sandbox; readonly 
  * @param make Creates the sandbox for one program. The first one also sets up the shared files.
  */
 export function sandboxForPlan<ProgramSandbox extends Sandbox>(
-  plan: ContainerPlan,
-  make: (plan: ContainerPlan, name: string | undefined, isFirst: boolean) => ProgramSandbox,
+  plan: NodePlan,
+  make: (plan: NodePlan, name: string | undefined, isFirst: boolean) => ProgramSandbox,
 ): PlanSandbox<ProgramSandbox> {
   const { processes, ...shared } = plan;
   if (processes === undefined) {

@@ -14,7 +14,7 @@ import { sequence } from '../../harness/generators/combinators.ts';
 import type { Nemesis } from '../../harness/parts/test-parts.ts';
 import type { Runtime } from '../../harness/run/interfaces.ts';
 import type { Fault } from '../../harness/spec/fault.ts';
-import type { ContainerSystem, Endpoint } from '../../harness/systems/server-definition.ts';
+import type { Endpoint, ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';
 import type { Op } from '../../history/op.ts';
 import { inject } from '../../nemesis/fault-times.ts';
@@ -64,7 +64,7 @@ describe.each(present)('a third-party system in the $name runtime', ({ name, ope
   afterAll(() => proxyProgram.remove());
   afterEach(async () => expect(await left()).toEqual(new Set()));
 
-  function run(system: ContainerSystem, { faults, until, heals, healed = () => true }: Script) {
+  function run(system: ServerDefinition, { faults, until, heals, healed = () => true }: Script) {
     let served = false;
     const nemesis: Nemesis = {
       name: 'script',
@@ -120,7 +120,7 @@ describe.each(present)('a third-party system in the $name runtime', ({ name, ope
     const { status, ...usual } = tinyRegister({}, { clock: 'libfaketime' });
     /** The roles that n2 has reported, without consecutive duplicates. */
     const said: string[] = [];
-    const system: ContainerSystem = {
+    const system: ServerDefinition = {
       ...usual,
       async status(endpoint, signal) {
         const member = await status!(endpoint, signal);

@@ -3,7 +3,7 @@
  * retried until it succeeds, so a change that a fault blocks completes later.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ContainerSystem, Endpoint } from '../../harness/systems/server-definition.ts';
+import type { Endpoint, ServerDefinition } from '../../harness/systems/server-definition.ts';
 import type { MembershipFault } from '../operator.ts';
 import { describeError, withTimeout } from '../with-timeout.ts';
 import type { SystemNode } from './system-node.ts';
@@ -14,7 +14,7 @@ const retryPauseMs = 500;
 
 /** @param startJoined Starts a node that has joined as a new member. */
 export function manageMembers(
-  membership: NonNullable<ContainerSystem['membership']>,
+  membership: NonNullable<ServerDefinition['membership']>,
   nodes: readonly SystemNode[],
   startJoined: (node: SystemNode, members: readonly string[]) => Promise<void>,
 ) {

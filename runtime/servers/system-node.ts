@@ -11,10 +11,10 @@ import type { CallFault, CallHit } from '../../harness/spec/fault.ts';
 import type { CallKind } from '../../harness/spec/system-calls.ts';
 import type { PreparedData } from '../../harness/systems/databases.ts';
 import {
-  type ContainerPlan,
-  type ContainerSystem,
   type Endpoint,
   mainPortOf,
+  type NodePlan,
+  type ServerDefinition,
 } from '../../harness/systems/server-definition.ts';
 import type { StandInState } from '../../harness/systems/stand-ins.ts';
 import { machineNs } from '../cluster/observer.ts';
@@ -68,7 +68,7 @@ export interface NodeFailpoints {
 export interface SystemSandbox {
   readonly sandbox: Sandbox;
   /** Creates a replacement sandbox for a new plan, with the same volumes and files. */
-  upgraded(plan: ContainerPlan): Promise<Sandbox>;
+  upgraded(plan: NodePlan): Promise<Sandbox>;
   /** Fills the volumes with the result of the plan's `initialize`. Called once, after the sandbox is created. */
   initialize?(endpoint: Endpoint, announce?: Announce): Promise<PreparedData | undefined>;
   /** Removes the data that the node has written. Called only between the removal of a sandbox and the creation of the next. */
@@ -101,14 +101,14 @@ export interface SystemSandbox {
 
 /** The parts of a target that report a node's state. */
 type StatusCallbacks = Pick<
-  ContainerSystem,
+  ServerDefinition,
   'clientPorts' | 'clientPortsOf' | 'ready' | 'status' | 'version' | 'versionInLog' | 'haltedInLog'
 >;
 
 type SystemNodeOptions = NodeOptions &
   SystemSandbox &
   Pick<Endpoint, 'tls'> & {
-    readonly plan?: ContainerPlan;
+    readonly plan?: NodePlan;
     readonly restarts: boolean;
     readonly role: string | undefined;
     /** Whether a fault waits for a change of the node's status. */
@@ -144,7 +144,7 @@ export class SystemNode extends PodNode {
   /** Whether the run waits for the node to become ready. Only the first start is awaited, unless it is a cold start. */
   #isAwaited = true;
   /** The plan of the current sandbox. */
-  #plan: ContainerPlan;
+  #plan: NodePlan;
   #startedMs = 0;
   /** Whether the next start replaces a failed first one. */
   #repeatsFirstStart = false;
@@ -399,7 +399,7 @@ export class SystemNode extends PodNode {
   }
 
   /** Switches the node to a new plan; see `upgrade`. */
-  async switchToPlan(plan: ContainerPlan): Promise<void> {
+  async switchToPlan(plan: NodePlan): Promise<void> {
     const sandbox = await this.#options.upgraded(plan);
     this.#plan = plan;
     this.#upgrade = new ServerVersion(this.id, this.#options.source?.());

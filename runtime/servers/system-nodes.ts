@@ -22,17 +22,17 @@ import { absoluteProgramDirOf, withProgramDir } from '../../harness/systems/prog
 import { type Reach, reachAmong } from '../../harness/systems/reach.ts';
 import { roleOf } from '../../harness/systems/roles.ts';
 import {
-  type ContainerPlan,
-  type ContainerSystem,
   clientsFindNodes,
   defaultDataFolder,
   type Endpoint,
   identityPorts,
   type Member,
   mainPortOf,
+  type NodePlan,
   type Placement,
   type PlanInput,
   recoveryMsOf,
+  type ServerDefinition,
 } from '../../harness/systems/server-definition.ts';
 import { hasTriggerOn } from '../../harness/systems/server-triggers.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
@@ -85,7 +85,7 @@ export interface SystemMaker {
    *
    * @param needsClock Whether to fake the node's clock, if the plan supports that.
    */
-  sandboxOf(id: string, plan: ContainerPlan, needsClock: boolean, signal: AbortSignal): Promise<SystemSandbox>;
+  sandboxOf(id: string, plan: NodePlan, needsClock: boolean, signal: AbortSignal): Promise<SystemSandbox>;
   /** Overrides a node's placement if the nodes share one network and file system. */
   placeOf?(id: string, members: readonly Member[]): Pick<Placement, 'ports' | 'folder' | 'members'>;
   /** Starts `runDelayProxy` in a pod's network, as the group `proxyGroupId`, and attaches to it. */
@@ -109,7 +109,7 @@ export class SystemNodes implements Hosting {
   balancer: SystemNode | undefined;
   operations: SystemOperations | undefined;
   proxies: Proxies | undefined;
-  readonly #system: ContainerSystem;
+  readonly #system: ServerDefinition;
   readonly #test: Test;
   readonly #maker: SystemMaker;
   readonly #clients: SystemClients;
@@ -122,7 +122,7 @@ export class SystemNodes implements Hosting {
   readonly #clockJumps = new ClockJumps();
   readonly #cron = new CronNodes((id, line) => this.#callbacks?.log({ id }, line));
   /** The variables in each node's first plan. */
-  readonly #environments = new Map<string, ContainerPlan['environment']>();
+  readonly #environments = new Map<string, NodePlan['environment']>();
   readonly #startRetries: StartRetries;
   #firstStarts: FirstStarts | undefined;
   #scenario: ScenarioRunner | undefined;
@@ -139,7 +139,7 @@ export class SystemNodes implements Hosting {
   /** The digests with which the check of an episode has failed. */
   readonly #episodeChecks: EpisodeCheck[] = [];
 
-  constructor(system: ContainerSystem, test: Test, maker: SystemMaker) {
+  constructor(system: ServerDefinition, test: Test, maker: SystemMaker) {
     const { service, spec, targetOptions } = test;
     this.#command = ClientCommand.of(test, (line) => this.#callbacks?.log({ id: clientLog }, line), maker.startClient);
     const needsClient = this.#command === undefined && test.scenario === undefined && service.name !== testCommands;
@@ -281,7 +281,7 @@ export class SystemNodes implements Hosting {
       : undefined;
     this.#certificates = certificates;
     if (pod === undefined) return;
-    const sandboxOf = (plan: ContainerPlan) => this.#maker.sandboxOf(haproxyId, plan, false, this.#closing.signal);
+    const sandboxOf = (plan: NodePlan) => this.#maker.sandboxOf(haproxyId, plan, false, this.#closing.signal);
     this.balancer = await makeHaproxy({ system, test, members, pod, certificates, callbacks, sandboxOf });
   }
 
@@ -489,7 +489,7 @@ export class SystemNodes implements Hosting {
     await (node as SystemNode).switchToPlan(withoutInitialFiles(this.#planOf(this.#placementOf(node), test)));
   }
 
-  #planOf(placement: NodePlacement, { spec, targetOptions }: Test): ContainerPlan {
+  #planOf(placement: NodePlacement, { spec, targetOptions }: Test): NodePlan {
     const credentials = this.#certificates?.nodes.get(placement.id);
     const tls = tlsFilesBeside(placement.folder);
     const harvest = spec.trial?.source.kind === 'harvest' ? spec.trial.source : undefined;
@@ -538,11 +538,7 @@ export class SystemNodes implements Hosting {
   }
 
   /** Adds the target's defaults to the plan of one of its own nodes, or otherwise the variables and adapters of a harvest. */
-  #withVariables(
-    plan: ContainerPlan,
-    { id, role, urls }: PlanInput,
-    harvest: HarvestSource | undefined,
-  ): ContainerPlan {
+  #withVariables(plan: NodePlan, { id, role, urls }: PlanInput, harvest: HarvestSource | undefined): NodePlan {
     const { defaultEnvironment } = this.#system;
     registerEnvironment(defaultEnvironment);
     if (harvest === undefined) return { ...plan, environment: { ...defaultEnvironment, ...plan.environment } };
@@ -563,7 +559,7 @@ function registerSecretsOf({
   command = [],
   restartCommand = [],
   processes = {},
-}: ContainerPlan): void {
+}: NodePlan): void {
   registerEnvironment(environment);
   registerCommand([...entrypoint, ...command]);
   registerCommand([...entrypoint, ...restartCommand]);

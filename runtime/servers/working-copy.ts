@@ -9,7 +9,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { outsidePathsOf } from '../../harness/systems/plan-text.ts';
-import type { ContainerPlan } from '../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../harness/systems/server-definition.ts';
 import { StoreEntries } from '../disk/store-entries.ts';
 
 /** A larger entry of the working folder, such as a compiler's output, is linked instead of copied. */
@@ -53,7 +53,7 @@ export class WorkingCopy {
   readonly #linked = new Map<string, string>();
 
   /** Returns undefined if the plan needs no copy. The caller removes `runFolder`. */
-  static of(id: string, plan: ContainerPlan, runFolder: string): WorkingCopy | undefined {
+  static of(id: string, plan: NodePlan, runFolder: string): WorkingCopy | undefined {
     const { keepsAllFiles, workingFolder = '.', volumes = [] } = plan;
     const isPrivate = (path: string): boolean =>
       [runFolder, ...volumes].some((each) => `${path}/`.startsWith(`${each}/`));
@@ -76,7 +76,7 @@ export class WorkingCopy {
   }
 
   /** Returns a plan that runs in the copy. */
-  apply(plan: ContainerPlan): ContainerPlan {
+  apply(plan: NodePlan): NodePlan {
     const workingFolder = this.#copyOf(this.#source);
     const folders = { HOME: join(this.#folder, 'home'), TMPDIR: join(this.#folder, 'tmp'), PWD: workingFolder };
     return { ...plan, workingFolder, environment: { ...folders, ...plan.environment } };

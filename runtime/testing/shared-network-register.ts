@@ -2,7 +2,7 @@
  * A register system whose nodes listen on the ports that their plan assigns. The first node stores the data, and the
  * others forward requests to it.
  */
-import type { ContainerPlan, ContainerSystem, Endpoint } from '../../harness/systems/server-definition.ts';
+import type { Endpoint, NodePlan, ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { completeTarget } from '../../harness/systems/validate-target.ts';
 
 const [clientPort, peerPort] = [80, 81];
@@ -35,7 +35,7 @@ for (const port of PORTS.split(',')) createServer(serve).listen(port, '127.0.0.1
 const url = ({ host, ports }: Endpoint): string => `http://${host}:${ports[clientPort]}`;
 
 /** @param before JavaScript that each node executes at startup. */
-export const sharedNetworkRegister = (before = '', changes: Partial<ContainerPlan> = {}): ContainerSystem =>
+export const sharedNetworkRegister = (before = '', changes: Partial<NodePlan> = {}): ServerDefinition =>
   completeTarget({
     name: 'shared-network-register',
     defaultWorkload: 'register',

@@ -1,10 +1,5 @@
 /** A tiny register system for containers. The first node stores the data, and the others forward requests to it. */
-import type {
-  ContainerPlan,
-  ContainerSystem,
-  Endpoint,
-  SystemClient,
-} from '../../harness/systems/server-definition.ts';
+import type { Endpoint, NodePlan, ServerDefinition, SystemClient } from '../../harness/systems/server-definition.ts';
 
 const [clientPort, peerPort] = [8080, 8081];
 
@@ -73,10 +68,7 @@ const client = (to: string): SystemClient => ({
 /** Returns the server's source, with `before` prepended. */
 export const programWith = (before: string): string => before + program;
 
-export function tinyRegister(
-  changes: Partial<ContainerSystem> = {},
-  plan: Partial<ContainerPlan> = {},
-): ContainerSystem {
+export function tinyRegister(changes: Partial<ServerDefinition> = {}, plan: Partial<NodePlan> = {}): ServerDefinition {
   return {
     name: 'tiny-register',
     summary: 'A register that is stored on one node.',

@@ -11,7 +11,7 @@ import {
   headerOf,
 } from '../../application/http/http-messages.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
-import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 import type { Reply } from '../../races/serial/outcome.ts';
 import { type NamedNode, nodesNamed } from '../cluster/addresses.ts';
 import { replyOf } from './replies.ts';
@@ -54,11 +54,15 @@ export function decompressed(response: HttpResponse): HttpResponse {
 }
 
 export class Application {
-  readonly #system: Pick<ContainerSystem, 'isRefusal'>;
+  readonly #system: Pick<ServerDefinition, 'isRefusal'>;
   readonly #nodes: readonly NamedNode[];
   readonly #credentials: CredentialFinder | undefined;
 
-  constructor(system: Pick<ContainerSystem, 'isRefusal'>, nodes: readonly NamedNode[], credentials?: CredentialFinder) {
+  constructor(
+    system: Pick<ServerDefinition, 'isRefusal'>,
+    nodes: readonly NamedNode[],
+    credentials?: CredentialFinder,
+  ) {
     this.#system = system;
     this.#nodes = nodes;
     this.#credentials = credentials;

@@ -2,7 +2,7 @@
 
 import { graphqlOperationOf, graphqlReplyKindOf } from '../../application/http/graphql.ts';
 import { type HttpRequest, type HttpResponse, jsonOf, textOf } from '../../application/http/http-messages.ts';
-import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 import type { Json, Reply, ReplyKind } from '../../races/serial/outcome.ts';
 
 /** With real processes, the port differs between runs. */
@@ -23,7 +23,7 @@ const countComplaints = (body: string, json: Json | undefined): number =>
 export function replyOf(
   request: HttpRequest,
   response: HttpResponse,
-  system: Pick<ContainerSystem, 'isRefusal'>,
+  system: Pick<ServerDefinition, 'isRefusal'>,
 ): Reply {
   const { method, path } = request;
   const { status, body } = response;

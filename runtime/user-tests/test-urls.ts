@@ -4,7 +4,7 @@ import type { Test } from '../../harness/parts/test.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { allDescriptors, descriptorOf, protocolOfUrl } from '../../harness/systems/databases.ts';
-import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { defaultRole, type NamedNode } from '../cluster/addresses.ts';
 import type { TestProxy } from './test-proxy.ts';
 
@@ -13,7 +13,7 @@ export type TestUrls = ReadonlyMap<string, string>;
 
 export interface RunningSystem {
   readonly test: Test;
-  readonly system: ContainerSystem;
+  readonly system: ServerDefinition;
   readonly nodes: readonly NamedNode[];
 }
 

@@ -1,5 +1,5 @@
 /** The third-party systems that ftest can run, by name. */
-import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { antietcd } from './antietcd/system.ts';
 import { cassandra } from './cassandra/system.ts';
 import { cockroachdb } from './cockroachdb/system.ts';
@@ -48,4 +48,4 @@ export const thirdPartyTargets = {
   yugabyte,
 } as const;
 
-export const realSystems: ReadonlyMap<string, ContainerSystem> = new Map(Object.entries(thirdPartyTargets));
+export const realSystems: ReadonlyMap<string, ServerDefinition> = new Map(Object.entries(thirdPartyTargets));

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ContainerSystem } from '../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 
-type Digests = NonNullable<ContainerSystem['digests']>;
+type Digests = NonNullable<ServerDefinition['digests']>;
 
 /**
  * Takes the digests a second time unless all replicas are at one position, because the last write may still be on its way.

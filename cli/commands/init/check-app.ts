@@ -5,7 +5,7 @@ import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { isInformative } from '../../../harness/results/log-tail.ts';
 import { maskSecrets } from '../../../harness/secrets/secrets.ts';
-import type { ContainerSystem } from '../../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../../harness/systems/server-definition.ts';
 import { displayText, plural } from '../../../history/display.ts';
 import { type ExitCode, exitCodes } from '../../exit.ts';
 import { withoutWorkflowCommands } from '../../terminal/annotations.ts';
@@ -19,7 +19,7 @@ const quoted = { linesMax: 12, lineLengthMax: 400 };
 
 export async function checkApp(project: Project): Promise<ExitCode> {
   const { path, targets } = (await findConfig(undefined))!;
-  const applications = targets.filter((target): target is ContainerSystem => 'databases' in target);
+  const applications = targets.filter((target): target is ServerDefinition => 'databases' in target);
   if (applications.length === 0)
     throw BadInput.conflict(
       `--check starts targets that have the field databases, but ${path} has none: run ftest TARGET instead`,

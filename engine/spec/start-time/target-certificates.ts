@@ -4,7 +4,7 @@ import { relative, resolve } from 'node:path';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
 import { simulatedImageOf } from '../../../harness/systems/container-settings.ts';
 import { databaseOfNode } from '../../../harness/systems/databases.ts';
-import type { ContainerPlan, ContainerSystem } from '../../../harness/systems/server-definition.ts';
+import type { NodePlan, ServerDefinition } from '../../../harness/systems/server-definition.ts';
 import type { UnpackedImage } from '../../../harness/systems/unpacked-image.ts';
 import { plansOf } from '../../../harness/systems/validate-target.ts';
 import type { StackSystem } from '../../../runtime/compose/stack.ts';
@@ -16,7 +16,7 @@ import { validityPeriodsIn } from './validity-periods.ts';
 const inText = (place: string, text: string): readonly FoundCertificate[] =>
   validityPeriodsIn(text).map((period) => ({ ...period, place }));
 
-const inVariables = (environment: ContainerPlan['environment'] = {}): readonly FoundCertificate[] =>
+const inVariables = (environment: NodePlan['environment'] = {}): readonly FoundCertificate[] =>
   Object.entries(environment).flatMap(([name, value]) => inText(`the variable ${name}`, String(value)));
 
 function inImage({ name, digest, root, config }: UnpackedImage): readonly FoundCertificate[] {
@@ -32,13 +32,13 @@ function inImage({ name, digest, root, config }: UnpackedImage): readonly FoundC
   }));
 }
 
-const wordsOf = ({ entrypoint = [], command = [], processes = {} }: ContainerPlan): readonly string[] => [
+const wordsOf = ({ entrypoint = [], command = [], processes = {} }: NodePlan): readonly string[] => [
   ...entrypoint,
   ...command,
   ...Object.values(processes).flatMap((each) => each.command),
 ];
 
-const inPlan = (plan: ContainerPlan): readonly FoundCertificate[] => [
+const inPlan = (plan: NodePlan): readonly FoundCertificate[] => [
   ...inVariables(plan.environment),
   ...inText('a command', wordsOf(plan).join(';')),
   ...Object.entries(plan.files ?? {}).flatMap(([path, file]) =>
@@ -48,17 +48,14 @@ const inPlan = (plan: ContainerPlan): readonly FoundCertificate[] => [
 ];
 
 /** Returns the paths in a plan's command and variables, which may be outside the project. */
-const mentionedPathsOf = (plan: ContainerPlan): readonly string[] =>
+const mentionedPathsOf = (plan: NodePlan): readonly string[] =>
   [...wordsOf(plan), ...Object.values(plan.environment ?? {})]
     .flatMap((text) => String(text).split(/[\s=:,&'"]/))
     .filter((word) => /^(?:\.\.)?\//.test(word))
     .map((path) => resolve(plan.workingFolder ?? '.', path));
 
 /** @param localPlans The plans whose programs see the files of this machine. */
-function onThisMachine(
-  plans: readonly ContainerPlan[],
-  localPlans: readonly ContainerPlan[],
-): readonly FoundCertificate[] {
+function onThisMachine(plans: readonly NodePlan[], localPlans: readonly NodePlan[]): readonly FoundCertificate[] {
   const mounts = plans.flatMap(({ container }) => container?.mounts ?? []);
   const sources = new Set(mounts.flatMap((mount) => (mount.kind === 'bind' ? mount.source : [])));
   const folders = new Set(localPlans.flatMap(({ workingFolder = '.' }) => [resolve(), resolve(workingFolder)]));
@@ -72,7 +69,7 @@ function onThisMachine(
 
 /** Considers only the certificates that are valid in real time, because the others do not work in any runtime. */
 export function newestCertificateOf(
-  system: ContainerSystem,
+  system: ServerDefinition,
   spec: TestSpec,
   usesProject: boolean,
 ): DatedInput | undefined {

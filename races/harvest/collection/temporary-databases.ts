@@ -6,7 +6,7 @@ import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { Test } from '../../../harness/parts/test.ts';
 import type { DatabaseProtocol } from '../../../harness/recording/database-protocol.ts';
 import { type Database, databasePorts, protocolOfUrl, superuserUrlOf } from '../../../harness/systems/databases.ts';
-import { type ContainerSystem, type Endpoint, identityPorts } from '../../../harness/systems/server-definition.ts';
+import { type Endpoint, identityPorts, type ServerDefinition } from '../../../harness/systems/server-definition.ts';
 import { readTree } from '../../../runtime/disk/file-tree.ts';
 import { fingerprintOf } from '../../../runtime/installed.ts';
 import type { Reaper } from '../../../runtime/os/reaper.ts';
@@ -31,7 +31,7 @@ export interface TemporaryDatabase {
 
 export interface DatabasesSetting extends MigrationSetting {
   readonly test: Test;
-  readonly system: ContainerSystem;
+  readonly system: ServerDefinition;
   readonly reaper: Reaper;
   /** Whether the SQL databases start empty. */
   readonly skipsMigration: boolean;
@@ -53,7 +53,7 @@ const host = '127.0.0.1';
 const start = { attemptsMax: 1200, pauseMs: 50, logLinesMax: 20 };
 
 /** Returns a text for each migration that changes with its server, its variables, and its inputs, even outside the repository. */
-export function migrationKeysOf({ targetOptions: options }: Test, system: ContainerSystem): readonly string[] {
+export function migrationKeysOf({ targetOptions: options }: Test, system: ServerDefinition): readonly string[] {
   const place = { address: host, ports: identityPorts(system), folder: '/tmp', members: [], options, urls: {} };
   return Object.keys(system.databases ?? {}).flatMap((role) => {
     const plan = system.plan({ ...place, id: `${role}1`, role });

@@ -2,13 +2,13 @@
 
 import { usingPostgres } from '../../../application/sql/postgres-client.ts';
 import { getOrInsert } from '../../../checkers/group-by.ts';
-import type { ContainerSystem } from '../../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../../harness/systems/server-definition.ts';
 import { type Admit, inDatabase } from './login.ts';
 
 const migratedTemplate = 'ftest_migrated';
 
 /** Offers the migrated database to the test runner, unless a schema or a script may have added rows that its tests do not expect. */
-export function templateVariablesOf(system: ContainerSystem): Readonly<Record<string, string>> {
+export function templateVariablesOf(system: ServerDefinition): Readonly<Record<string, string>> {
   const isOnlyMigrated = Object.values(system.databases ?? {}).some(
     (each) =>
       each.kind === 'postgres' &&

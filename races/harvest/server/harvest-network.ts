@@ -2,7 +2,7 @@
 
 import type { Test } from '../../../harness/parts/test.ts';
 import { databaseOfNode, urlOf } from '../../../harness/systems/databases.ts';
-import { type ContainerSystem, identityPorts, mainPortOf } from '../../../harness/systems/server-definition.ts';
+import { identityPorts, mainPortOf, type ServerDefinition } from '../../../harness/systems/server-definition.ts';
 import { unreachedListenerOf } from '../../../runtime/sim/hosting/servers/port-hints.ts';
 import { kernelsOf } from '../../../runtime/sim/linux/kernel.ts';
 import type { Machine } from '../../../runtime/sim/machine/incarnation.ts';
@@ -21,10 +21,10 @@ function suiteDatabaseOf(machine: Machine, test: Test): SuiteDatabase | undefine
 }
 
 /** Returns the further names of a database. The target's own names keep their meaning. */
-export const suiteHostsOf = (machine: Machine, test: Test, { standIns = {} }: ContainerSystem): readonly string[] =>
+export const suiteHostsOf = (machine: Machine, test: Test, { standIns = {} }: ServerDefinition): readonly string[] =>
   (suiteDatabaseOf(machine, test)?.hosts ?? []).filter((host) => !test.nodeIds.includes(host) && !(host in standIns));
 
-export function followSuite(machine: Machine, test: Test, system: ContainerSystem): void {
+export function followSuite(machine: Machine, test: Test, system: ServerDefinition): void {
   const { source } = test.spec.trial ?? {};
   if (source?.kind !== 'harvest') return;
   const ofSuite = suiteDatabaseOf(machine, test);
@@ -39,7 +39,7 @@ export function followSuite(machine: Machine, test: Test, system: ContainerSyste
 }
 
 /** Returns undefined unless the node is one of a harvest's application. Another copy may have caused the failure of a second one. */
-export function failedStartOf(world: World, id: string, test: Test, system: ContainerSystem): FailedStart | undefined {
+export function failedStartOf(world: World, id: string, test: Test, system: ServerDefinition): FailedStart | undefined {
   const role = roleOf(id, test);
   if (test.spec.trial?.source.kind !== 'harvest' || databaseOfNode(system, id) || role?.nodes.length !== 1)
     return undefined;

@@ -5,7 +5,7 @@ import { getOrInsert } from '../../../checkers/group-by.ts';
 import { registerEnvironment, registerSecret } from '../../../harness/secrets/secrets.ts';
 import { isSqlProtocol, protocolOfUrl } from '../../../harness/systems/databases.ts';
 import { idlePlan } from '../../../harness/systems/idle-plan.ts';
-import type { ContainerPlan } from '../../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../../harness/systems/server-definition.ts';
 import type { SuiteVariables } from '../../model/harvest/harvest.ts';
 import type { ServerAdjustments } from '../../model/harvest/suite-server.ts';
 import type { HarvestSource } from '../../model/request-source.ts';
@@ -41,7 +41,7 @@ function filesOf(harvestFolder: string): Files {
 
 const fieldsOfCommand = ['entrypoint', 'restartCommand', 'processes', 'readyInLog'];
 
-const withSuiteApplication = (plan: ContainerPlan, program: string, port: number): ContainerPlan => ({
+const withSuiteApplication = (plan: NodePlan, program: string, port: number): NodePlan => ({
   ...Object.fromEntries(Object.entries(plan).filter(([field]) => !fieldsOfCommand.includes(field))),
   command: [program, '-m', 'ftest_harvest.serve', `${folderOnNodes}/${applicationFile}`, `${port}`],
 });
@@ -56,7 +56,7 @@ function registerShellSecrets(variables: Variables): void {
 }
 
 function environmentOf(
-  plan: ContainerPlan,
+  plan: NodePlan,
   ofSuite: SuiteVariables,
   adjustments: ServerAdjustments,
   defaults: Variables | undefined,
@@ -78,10 +78,10 @@ function environmentOf(
 
 /** Lets a node of the application restore the contexts and variables of a harvest. */
 export function replayPlanOf(
-  plan: ContainerPlan,
+  plan: NodePlan,
   { folder, adjustments = {} }: HarvestSource,
   { role = '', urls, defaultEnvironment, clientPort }: ReplayNode,
-): ContainerPlan {
+): NodePlan {
   if (adjustments.idleRoles?.includes(role)) return idlePlan;
   const { cases, variables, server } = readHarvest(folder);
   const environment = environmentOf(plan, variables, adjustments, defaultEnvironment);

@@ -10,9 +10,9 @@ import { expectValid } from '../../../dev/testing/verdicts.ts';
 import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { splitWords } from '../../../harness/support/split-words.ts';
 import {
-  type ContainerSystem,
   defaultNodeCountOf,
   type Placement,
+  type ServerDefinition,
 } from '../../../harness/systems/server-definition.ts';
 import { withKind } from '../../../harness/systems/target-kind.ts';
 import { checkPlan, completeTarget } from '../../../harness/systems/validate-target.ts';
@@ -375,7 +375,7 @@ describe('splitting a command into words', () => {
   });
 });
 
-const composed = (system: ContainerSystem, nemesis: readonly string[], until: RealRun['until']) =>
+const composed = (system: ServerDefinition, nemesis: readonly string[], until: RealRun['until']) =>
   runUntil(system, {
     runtime: () => dockerRuntime({ program: 'none' }),
     spec: { runtime: 'docker', nodes: defaultNodeCountOf(withKind(system)), nemesis },

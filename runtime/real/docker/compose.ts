@@ -13,7 +13,7 @@ import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { asJson, isRecord } from '../../../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
 import { splitWords } from '../../../harness/support/split-words.ts';
-import type { ContainerPlan, ContainerSystem, ImageSource } from '../../../harness/systems/server-definition.ts';
+import type { ImageSource, NodePlan, ServerDefinition } from '../../../harness/systems/server-definition.ts';
 import { startAdvice, type Variables } from '../../../harness/systems/stack.ts';
 import { decodedText } from '../../../history/encoding.ts';
 import { interpolate } from './compose-text.ts';
@@ -30,7 +30,7 @@ export interface ComposedNode {
   /** The node id: n1, n2, and so on. */
   readonly id: string;
   readonly service: string;
-  readonly plan: ContainerPlan;
+  readonly plan: NodePlan;
   /** The container's published and exposed TCP ports. */
   readonly ports: readonly number[];
   /** The names by which other services can reach this one. */
@@ -43,7 +43,7 @@ export interface Composition {
   readonly notes: readonly string[];
 }
 
-type Composed = Required<Pick<ContainerSystem, 'plan' | 'sizes' | 'clientPorts' | 'clientPortsOf' | 'hostNames'>>;
+type Composed = Required<Pick<ServerDefinition, 'plan' | 'sizes' | 'clientPorts' | 'clientPortsOf' | 'hostNames'>>;
 
 /**
  * Reads a Docker Compose file and returns the fields that `defineTarget` needs to run each service as a node:
@@ -264,7 +264,7 @@ function readComposition(text: string, folder: string, options: ComposeOptions):
           .flatMap(({ aliases }) => listOf(aliases))
       : [];
     const named = containerName === undefined ? [] : [containerName];
-    const plan: ContainerPlan = {
+    const plan: NodePlan = {
       image: imageOf(image, build),
       ...optionalField('entrypoint', commandIn('entrypoint', entrypoint)),
       ...optionalField('command', commandIn('command', command)),

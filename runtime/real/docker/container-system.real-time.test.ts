@@ -13,7 +13,7 @@ import { mentioning } from '../../../dev/testing/error-with.ts';
 import { expectValid } from '../../../dev/testing/verdicts.ts';
 import type { Runtime } from '../../../harness/run/interfaces.ts';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
-import type { ContainerSystem } from '../../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../../harness/systems/server-definition.ts';
 import { withKind } from '../../../harness/systems/target-kind.ts';
 import { findLibfaketime } from '../../installed.ts';
 import { runLabel } from '../../os/labels.ts';
@@ -36,7 +36,7 @@ const runtime = (): Promise<Runtime> => {
 /** Plan fields that make the nodes log to a file, which the runtime follows. */
 const logging = { environment: { LOG: '/data/node.log' }, logFiles: ['/data/node.log'] };
 
-const run = (system: ContainerSystem, spec: Partial<TestSpec> = {}, more: Partial<RealRun> = {}) =>
+const run = (system: ServerDefinition, spec: Partial<TestSpec> = {}, more: Partial<RealRun> = {}) =>
   runUntil(system, { runtime, spec: { runtime: 'docker', nodes: 2, ...spec }, ...more });
 
 const ownRuns = () => runsOf((pid) => pid === process.pid);

@@ -5,7 +5,7 @@ import type Docker from 'dockerode';
 import { getOrInsert } from '../../../checkers/group-by.ts';
 import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import type { Announce } from '../../../harness/run/interfaces.ts';
-import type { ContainerPlan, ImageSource } from '../../../harness/systems/server-definition.ts';
+import type { ImageSource, NodePlan } from '../../../harness/systems/server-definition.ts';
 import { unlessAborted } from '../../interruption.ts';
 import { type Labels, runLabel } from '../../os/labels.ts';
 import type { Attach } from '../../os/shell.ts';
@@ -110,7 +110,7 @@ export class Containers implements PodMaker, SystemMaker {
     return new ContainerSandbox({ id, docker, pod: this.podOf(id), name: this.#name(id), configuration, volumes });
   }
 
-  async sandboxOf(id: string, plan: ContainerPlan, needsClock: boolean, signal: AbortSignal): Promise<SystemSandbox> {
+  async sandboxOf(id: string, plan: NodePlan, needsClock: boolean, signal: AbortSignal): Promise<SystemSandbox> {
     const { docker, labels, podImage, disks } = this.#options;
     if (plan.keepsAllFiles && plan.restartCommand !== undefined) {
       throw SpecError.unsupported(
@@ -129,9 +129,9 @@ export class Containers implements PodMaker, SystemMaker {
       plan.clock === undefined || !needsClock
         ? undefined
         : await mountClock({ docker, image: podImage, name: this.#name(`${id}-clock`), labels });
-    const sandboxFor = (name: string, configuration: Docker.ContainerCreateOptions, { files }: ContainerPlan) =>
+    const sandboxFor = (name: string, configuration: Docker.ContainerCreateOptions, { files }: NodePlan) =>
       new ContainerSandbox({ id, docker, pod: this.podOf(id), name, configuration, volumes, files });
-    const make = (planned: ContainerPlan, image: PreparedImage) =>
+    const make = (planned: NodePlan, image: PreparedImage) =>
       sandboxForPlan(planned, (each, process) => {
         const name = this.#name(process === undefined ? id : `${id}-process-${process}`);
         const configuration = configurationOf(each, image, labels, clock);
@@ -231,7 +231,7 @@ const clockOf = ({ clock }: MountedClock, container: () => Docker.Container, id:
 });
 
 function configurationOf(
-  plan: ContainerPlan,
+  plan: NodePlan,
   image: PreparedImage,
   labels: Labels,
   clock: MountedClock | undefined,

@@ -5,7 +5,7 @@
 import { relative } from 'node:path/posix';
 import type Docker from 'dockerode';
 import type { DamagedFile, FileDamage } from '../../../harness/spec/fault.ts';
-import type { ContainerPlan } from '../../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../../harness/systems/server-definition.ts';
 import { withRetries } from '../../interruption.ts';
 import type { Attached } from '../../os/shell.ts';
 import type { Sandbox, SandboxState } from '../../pods/sandbox.ts';
@@ -54,7 +54,7 @@ export interface ContainerOptions {
   readonly configuration: Docker.ContainerCreateOptions;
   readonly volumes: readonly Volume[];
   /** The files to write into the container. */
-  readonly files?: ContainerPlan['files'] | undefined;
+  readonly files?: NodePlan['files'] | undefined;
 }
 
 /** Injects faults into a node's container, whoever creates it. */

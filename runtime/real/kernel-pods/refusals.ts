@@ -5,7 +5,7 @@ import type { Test } from '../../../harness/parts/test.ts';
 import { type FaultName, isClockFault } from '../../../harness/spec/fault.ts';
 import { hasDistinctPorts, sharesLocalhost } from '../../../harness/systems/localhost.ts';
 import { textOfPlan } from '../../../harness/systems/plan-text.ts';
-import type { ContainerSystem } from '../../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../../harness/systems/server-definition.ts';
 import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
 import { firstPlan, plansOf } from '../../../harness/systems/validate-target.ts';
 import { diskFaults } from '../../disk/node-disk.ts';
@@ -19,7 +19,7 @@ const thirdPartyClockReason =
   "the target reads the machine's clock; clock faults need a state machine or a plan with clock: 'libfaketime'";
 
 /** Returns the reason why a third-party system cannot get a fault that a state machine's host would inject. */
-function thirdPartyRefusal(fault: FaultName, { redirect }: Kernel, system: ContainerSystem): string | undefined {
+function thirdPartyRefusal(fault: FaultName, { redirect }: Kernel, system: ServerDefinition): string | undefined {
   if (needsProxy(fault)) {
     if (system.peerPorts.length === 0 && system.stack === undefined)
       return 'the target does not declare the peerPorts on which its nodes communicate; --runtime sim does not need them';
@@ -34,7 +34,7 @@ function thirdPartyRefusal(fault: FaultName, { redirect }: Kernel, system: Conta
 }
 
 /** Returns the reason why a system's volumes cannot be placed on faulty disks. */
-function diskRefusal(system: ContainerSystem): string | undefined {
+function diskRefusal(system: ServerDefinition): string | undefined {
   if (system.databases === undefined && (firstPlan(system).volumes ?? []).length === 0)
     return "the target's plan has no volumes to place on a faulty disk";
   const missing = missingDiskPrerequisite();

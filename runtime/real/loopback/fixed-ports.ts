@@ -10,7 +10,7 @@ import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import { hasDistinctPorts } from '../../../harness/systems/localhost.ts';
 import { textOfPlan } from '../../../harness/systems/plan-text.ts';
-import { type ContainerPlan, type ContainerSystem, mainPortOf } from '../../../harness/systems/server-definition.ts';
+import { mainPortOf, type NodePlan, type ServerDefinition } from '../../../harness/systems/server-definition.ts';
 import { isPort } from '../../../harness/systems/validate-target.ts';
 import type { PodNetwork } from '../../pods/pod.ts';
 import { listenersOf, portsOfOtherProcesses } from './connections.ts';
@@ -32,13 +32,13 @@ function refuse(): never {
 export class FixedPorts implements PodNetwork {
   readonly lose = refuse;
   readonly limit = refuse;
-  readonly #system: ContainerSystem;
+  readonly #system: ServerDefinition;
   readonly #nodeIds: readonly string[];
   readonly #checkedPorts = new Set<number>();
   #lock: Server | undefined;
   #isClosed = false;
 
-  constructor(system: ContainerSystem, nodeIds: readonly string[]) {
+  constructor(system: ServerDefinition, nodeIds: readonly string[]) {
     this.#system = system;
     this.#nodeIds = nodeIds;
   }
@@ -69,7 +69,7 @@ export class FixedPorts implements PodNetwork {
   }
 
   /** Throws a RuntimeFailed if a port of the node, or a local one that its plan mentions, is taken. No node may have started. */
-  async checkFree(id: string, plan: ContainerPlan): Promise<void> {
+  async checkFree(id: string, plan: NodePlan): Promise<void> {
     const { clientPorts, peerPorts } = this.#system;
     const mentioned = (textOfPlan(plan).match(localPort) ?? []).map(Number).filter(isPort);
     for (const port of [...(this.#system.clientPortsOf?.(id) ?? clientPorts), ...peerPorts, ...mentioned]) {

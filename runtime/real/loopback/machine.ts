@@ -8,14 +8,14 @@ import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import { unprivilegedUser } from '../../../harness/systems/databases.ts';
 import {
-  type ContainerPlan,
-  type ContainerSystem,
   type Endpoint,
   identityPorts,
   type Member,
+  type NodePlan,
   type Placement,
   type Ports,
   portsOf,
+  type ServerDefinition,
 } from '../../../harness/systems/server-definition.ts';
 import { readTree, writeTree } from '../../disk/file-tree.ts';
 import { checkPrograms, fingerprintOf } from '../../installed.ts';
@@ -48,7 +48,7 @@ function noPod(): never {
 }
 
 export interface LoopbackMachineOptions {
-  readonly system: ContainerSystem;
+  readonly system: ServerDefinition;
   readonly nodeIds: readonly string[];
   /** The parent of the nodes' folders. */
   readonly folder: string;
@@ -122,12 +122,12 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
     return this.proxies?.portsFor(from, to) ?? identityPorts(this.#options.system);
   }
 
-  async sandboxOf(id: string, plan: ContainerPlan): Promise<SystemSandbox> {
+  async sandboxOf(id: string, plan: NodePlan): Promise<SystemSandbox> {
     const fixed = this.network instanceof FixedPorts ? this.network : undefined;
     await fixed?.checkFree(id, plan);
     const { folder } = this.#options;
     const copy = WorkingCopy.of(id, plan, folder);
-    const create = (each: ContainerPlan) => this.#createSandbox(id, copy?.apply(each) ?? each);
+    const create = (each: NodePlan) => this.#createSandbox(id, copy?.apply(each) ?? each);
     const { volumes = [] } = plan;
     const discardData = async (): Promise<void> => {
       for (const volume of volumes) await rm(volume, { recursive: true, force: true });
@@ -148,7 +148,7 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
     return (await listenersOf(await this.#processesOf(id))).map(({ port }) => ({ port, isReachable: true }));
   }
 
-  #createSandbox(id: string, plan: ContainerPlan): Omit<SystemSandbox, 'upgraded'> {
+  #createSandbox(id: string, plan: NodePlan): Omit<SystemSandbox, 'upgraded'> {
     if (plan.user !== undefined && plan.user !== unprivilegedUser)
       throw SpecError.unsupported(
         `the plan of ${id} sets a user, but the process runtime runs all nodes as the current user`,
@@ -158,7 +158,7 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
     const checkNoneEscaped = (): Promise<void> => this.#checkNoneEscaped(id);
     const sandboxes: LoopbackSandbox[] = [];
     this.#sandboxes.set(id, sandboxes);
-    const sandboxFor = ({ image, entrypoint = [], command = [], ...plan }: ContainerPlan): LoopbackSandbox => {
+    const sandboxFor = ({ image, entrypoint = [], command = [], ...plan }: NodePlan): LoopbackSandbox => {
       const created = new LoopbackSandbox({ id, command: [...entrypoint, ...command], plan, reaper, checkNoneEscaped });
       sandboxes.push(created);
       return created;

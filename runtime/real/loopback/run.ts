@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import type { Execution } from '../../../harness/results/execution.ts';
 import type { Session } from '../../../harness/run/interfaces.ts';
 import { type FaultName, faultsWhere } from '../../../harness/spec/fault.ts';
-import type { ContainerSystem } from '../../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../../harness/systems/server-definition.ts';
 import type { OfKind } from '../../../harness/systems/target-kind.ts';
 import { Observer } from '../../cluster/observer.ts';
 import { diskFaults } from '../../disk/node-disk.ts';
@@ -22,7 +22,7 @@ import { runOn } from '../kernel-pods/run.ts';
 import { fixedPortsRefusal } from './fixed-ports.ts';
 import { LoopbackMachine } from './machine.ts';
 
-export async function executeOnLoopback(session: Session, system: ContainerSystem): Promise<Execution> {
+export async function executeOnLoopback(session: Session, system: ServerDefinition): Promise<Execution> {
   const { test, signal } = session;
   const { nodeIds } = test;
   const folder = await mkdtemp(join(tmpdir(), 'ftest-'));

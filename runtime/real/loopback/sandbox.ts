@@ -12,7 +12,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { DamagedFile, FileDamage } from '../../../harness/spec/fault.ts';
-import type { ContainerPlan } from '../../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../../harness/systems/server-definition.ts';
 import { damageFileIn } from '../../os/damage.ts';
 import { exitCodeOf, followOutput } from '../../os/program.ts';
 import type { Reaper } from '../../os/reaper.ts';
@@ -30,7 +30,7 @@ export interface LoopbackSandboxOptions {
   /** The node's id. */
   readonly id: string;
   readonly command: readonly string[];
-  readonly plan: Pick<ContainerPlan, 'environment' | 'workingFolder' | 'volumes' | 'files' | 'user'>;
+  readonly plan: Pick<NodePlan, 'environment' | 'workingFolder' | 'volumes' | 'files' | 'user'>;
   readonly reaper: Reaper;
   /** Called after each kill and pause. Rejects if one of the node's processes escaped. */
   checkNoneEscaped?(): Promise<void>;

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import type { ContainerPlan } from '../../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../../harness/systems/server-definition.ts';
 import { checkPrograms, pathOf, whyTooOld } from '../../installed.ts';
 import { startProgram } from '../../os/program.ts';
 import { identityOf } from './identity.ts';
@@ -12,7 +12,7 @@ import { identityOf } from './identity.ts';
 const notExecutable = 126;
 
 /** Rejects if a program or file is missing, if the server is too old, or if the node's user may not run it. */
-export async function checkInstallation(id: string, { image, user }: ContainerPlan): Promise<void> {
+export async function checkInstallation(id: string, { image, user }: NodePlan): Promise<void> {
   if (image === undefined) return;
   if (!('programs' in image))
     throw SpecError.unsupported(`the plan of ${id} names an image, which needs a container: use --runtime docker`);

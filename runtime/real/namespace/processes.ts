@@ -1,7 +1,7 @@
 import { appendFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import type { ContainerPlan } from '../../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../../harness/systems/server-definition.ts';
 import { faketimeLibrary, findProgram, fingerprintOf, serverOf } from '../../installed.ts';
 import { settleAll } from '../../interruption.ts';
 import type { Volume } from '../../os/damage.ts';
@@ -126,7 +126,7 @@ export class Processes implements PodMaker, SystemMaker {
     return this.#sandbox({ id, volumes, command, sharesFiles });
   }
 
-  async sandboxOf(id: string, plan: ContainerPlan, needsClock: boolean): Promise<SystemSandbox> {
+  async sandboxOf(id: string, plan: NodePlan, needsClock: boolean): Promise<SystemSandbox> {
     await checkInstallation(id, plan);
     const { volumes: folders = [], logFiles = [] } = plan;
     const clock =
@@ -140,7 +140,7 @@ export class Processes implements PodMaker, SystemMaker {
     }));
     const mounts = clock === undefined ? [] : [clock.mount];
     const copy = WorkingCopy.of(id, plan, this.#folder);
-    const make = (planned: ContainerPlan, isUpgrade: boolean): PlanSandbox<ProcessSandbox> =>
+    const make = (planned: NodePlan, isUpgrade: boolean): PlanSandbox<ProcessSandbox> =>
       sandboxForPlan(copy?.apply(planned) ?? planned, (each, _, isFirst) =>
         this.#sandbox({
           id,

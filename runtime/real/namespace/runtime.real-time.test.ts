@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import type { ContainerPlan } from '../../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../../harness/systems/server-definition.ts';
 import { bundle } from '../../testing/bundle.ts';
 import { namespaceRunsOf, whyNoNamespaces } from '../../testing/namespaces.ts';
 import { runUntil } from '../../testing/run-until.ts';
@@ -26,7 +26,7 @@ afterEach(() => void vi.restoreAllMocks());
 
 describe.skipIf(lack !== undefined)('in namespaces', () => {
   /** Runs nodes that execute `lines` at startup, and returns their logs. */
-  async function logOf(lines: string, plan: Partial<ContainerPlan>, nodes = 1): Promise<readonly string[]> {
+  async function logOf(lines: string, plan: Partial<NodePlan>, nodes = 1): Promise<readonly string[]> {
     const system = tinyRegister({
       plan: ({ id }) => ({
         command: ['node', '-e', programWith(lines), id, 'n1', 'sound'],

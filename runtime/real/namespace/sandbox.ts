@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { DamagedFile, FileDamage } from '../../../harness/spec/fault.ts';
-import type { ContainerPlan } from '../../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../../harness/systems/server-definition.ts';
 import { damageFileIn, type Volume } from '../../os/damage.ts';
 import { startProgram } from '../../os/program.ts';
 import { asRoot, type Command, runAsRoot } from '../../os/root.ts';
@@ -28,7 +28,7 @@ export interface ProcessOptions {
   /** Additional mounts, which file damage does not affect. */
   readonly mounts?: readonly Volume[];
   /** The files to write for the node. */
-  readonly files?: ContainerPlan['files'] | undefined;
+  readonly files?: NodePlan['files'] | undefined;
   /** Whether another of the node's programs, or an earlier version, has already set up the mounts. */
   readonly sharesFiles?: boolean;
   readonly command: Command;
@@ -145,7 +145,7 @@ export class ProcessSandbox implements Sandbox {
     return stdout;
   }
 
-  get #plan(): Pick<ContainerPlan, 'files' | 'volumes'> {
+  get #plan(): Pick<NodePlan, 'files' | 'volumes'> {
     const { files = {}, volumes } = this.#options;
     return { files, volumes: volumes.map(({ folder }) => folder) };
   }

@@ -6,7 +6,7 @@ import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { runsOnlyNode } from '../../../harness/systems/node-command.ts';
 import { outsidePathsOf } from '../../../harness/systems/plan-text.ts';
 import { withoutInheritedFolders } from '../../../harness/systems/program-dir.ts';
-import type { ContainerPlan } from '../../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../../harness/systems/server-definition.ts';
 import { storeEntriesOf } from '../../disk/store-entries.ts';
 import { checkPrograms, findProgram, interpreterOf } from '../../installed.ts';
 import { user } from '../machine/facts.ts';
@@ -22,14 +22,14 @@ const systemFolders = ['/usr/local/bin', '/usr/bin', '/bin'];
 /** Python's cache would be lost after each run, and writing it would fill the traces. */
 export const defaultEnvironment = { HOME: user.home, TZ: 'UTC', PYTHONDONTWRITEBYTECODE: '1' };
 
-export const needsSupervisor = (plan: ContainerPlan): boolean =>
+export const needsSupervisor = (plan: NodePlan): boolean =>
   plan.simulator === 'native' || plan.container !== undefined || !runsOnlyNode(plan);
 
 /**
  * The program does not inherit ftest's environment, because a replay would depend on it. Its PATH has only the folders
  * of the programs that the plan names, of Node.js, and of the system. Must be called outside the simulation.
  */
-export function nativeLaunchOf({ machine, kernel }: NativeDisk, plan: ContainerPlan): NativeLaunch {
+export function nativeLaunchOf({ machine, kernel }: NativeDisk, plan: NodePlan): NativeLaunch {
   const { image, entrypoint = [], command = [], environment = {}, workingFolder = '.', volumes = [] } = plan;
   const [name = '', ...args] = [...entrypoint, ...command];
   const cwd = resolve(workingFolder);

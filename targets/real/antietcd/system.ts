@@ -7,7 +7,7 @@ import { getOrInsert } from '../../../checkers/group-by.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { peerImporters } from '../../../harness/systems/peer-packages.ts';
 import { foldersIn, missingFileError } from '../../../harness/systems/program-dir.ts';
-import type { ContainerPlan, Endpoint, ImageSource, Placement } from '../../../harness/systems/server-definition.ts';
+import type { Endpoint, ImageSource, NodePlan, Placement } from '../../../harness/systems/server-definition.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
 import { defineServer } from '../define-server.ts';
 import { clientPort, encode, Gateway } from '../etcd/gateway.ts';
@@ -82,7 +82,7 @@ async function readFromAll(endpoints: readonly Endpoint[], signal: AbortSignal):
   return true;
 }
 
-function plan({ id, members, options, tls, programDir }: Placement): ContainerPlan {
+function plan({ id, members, options, tls, programDir }: Placement): NodePlan {
   const scheme = tls === undefined ? 'http' : 'https';
   const flags: Readonly<Record<string, string | number | undefined>> = {
     port: clientPort,

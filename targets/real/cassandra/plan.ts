@@ -1,7 +1,7 @@
 /** Starts Cassandra by its main class, because Maven provides the jars but not the launch scripts. */
 
 import { readdirSync } from 'node:fs';
-import type { ContainerPlan, Placement } from '../../../harness/systems/server-definition.ts';
+import type { NodePlan, Placement } from '../../../harness/systems/server-definition.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { isOlder } from '../../../harness/systems/version-numbers.ts';
 import { imageOfJars, jarsIn } from '../java/jars.ts';
@@ -91,7 +91,7 @@ function settingsOfRelease({ options, programDir }: Placement, jars: string): ob
   };
 }
 
-export function plan(placement: Placement): ContainerPlan {
+export function plan(placement: Placement): NodePlan {
   const { address, members, options, tls, programDir } = placement;
   const jars = programDir === undefined ? defaultJars : jarsIn(programDir, 'cassandra-all', 'apache-cassandra');
   const seeds = members.map((member) => member.address).join();

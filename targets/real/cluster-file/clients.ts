@@ -4,9 +4,9 @@ import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { SetUpFailed } from '../../../harness/diagnostics/failures.ts';
 import type {
   ClientSetting,
-  ContainerSystem,
   Endpoint,
   MemberStatus,
+  ServerDefinition,
   SystemClient,
   SystemOperation,
 } from '../../../harness/systems/server-definition.ts';
@@ -129,7 +129,7 @@ async function tablesFailureOf(requests: Requests): Promise<SetUpFailed | undefi
   }
 }
 
-function needingTables(clients: ContainerSystem['clients'], runs: Runs): ContainerSystem['clients'] {
+function needingTables(clients: ServerDefinition['clients'], runs: Runs): ServerDefinition['clients'] {
   const guarded = Object.entries(clients).map(([service, open]) => [
     service,
     (setting: ClientSetting): SystemClient => {

@@ -2,7 +2,7 @@
 import { posix, resolve } from 'node:path';
 import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { readText } from '../../../harness/support/yaml-file.ts';
-import type { ContainerPlan, Placement } from '../../../harness/systems/server-definition.ts';
+import type { NodePlan, Placement } from '../../../harness/systems/server-definition.ts';
 import type { TargetDefinition } from '../../../harness/systems/validate-target.ts';
 import type { TuningParameter } from '../../../node-contract/system.ts';
 import { localImageOf } from './local-image.ts';
@@ -91,7 +91,7 @@ class Planner {
     return group && entryAt(group.ports, index);
   }
 
-  planOf(placement: Placement): ContainerPlan {
+  planOf(placement: Placement): NodePlan {
     const { env = {}, logs = [], ready, procfile } = this.#settings;
     const source = this.#source;
     const { group = this.#groups[0]!, index } = this.#positionOf(placement.id);
@@ -122,7 +122,7 @@ class Planner {
     };
   }
 
-  #startOrderOf({ lines }: NodeGroup, index: number): Pick<ContainerPlan, 'startsAfter' | 'startDelayMs'> {
+  #startOrderOf({ lines }: NodeGroup, index: number): Pick<NodePlan, 'startsAfter' | 'startDelayMs'> {
     const { second, further } = joinPausesMs;
     if (this.#settings.joinFlags !== undefined)
       return { startsAfter: [`${mainRole}${index}`], startDelayMs: index === 1 ? second : further };
@@ -152,7 +152,7 @@ class Planner {
     scope: Scope,
     line: string,
     restartLine: string,
-  ): Pick<ContainerPlan, 'command' | 'restartCommand'> {
+  ): Pick<NodePlan, 'command' | 'restartCommand'> {
     const source = this.#source;
     const filled = (key: Key, text = ''): string => source.at(key, () => fill(text.trim(), scope, forShell));
     const isMain = group.role === mainRole;
@@ -171,7 +171,7 @@ class Planner {
     }));
   }
 
-  #programsOf({ image }: NodeGroup, startLine: string, scope: Scope): Partial<ContainerPlan> {
+  #programsOf({ image }: NodeGroup, startLine: string, scope: Scope): Partial<NodePlan> {
     const { folder } = this.#source;
     const line = fill(startLine.replace(flagsPlace, ''), scope, forShell);
     if (image === undefined) return { image: localImageOf(line, folder, scope.values.data!), workingFolder: folder };

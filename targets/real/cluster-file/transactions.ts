@@ -1,5 +1,5 @@
 /** The transactional workloads of the SQL clients, which use ftest's own tables. */
-import type { ContainerSystem, Endpoint } from '../../../harness/systems/server-definition.ts';
+import type { Endpoint, ServerDefinition } from '../../../harness/systems/server-definition.ts';
 import { isRolledBack as isRolledBackInMysql } from '../galera/connection.ts';
 import { isRolledBack as isRolledBackInPostgres } from '../postgres/connection.ts';
 import type { SqlConnection } from '../sql/connection.ts';
@@ -29,7 +29,7 @@ const trialStatements = [
   'ROLLBACK',
 ];
 
-export function transactionalClients(kind: SqlKind, settings: ClientSettings): ContainerSystem['clients'] {
+export function transactionalClients(kind: SqlKind, settings: ClientSettings): ServerDefinition['clients'] {
   async function connect(endpoint: Endpoint): Promise<SqlConnection> {
     const connection = await connectSql(kind, settings, endpoint);
     try {

@@ -2,7 +2,7 @@
 
 import { dirname } from 'node:path/posix';
 import { imageOrServer } from '../../../harness/systems/program-dir.ts';
-import type { ContainerPlan, Placement } from '../../../harness/systems/server-definition.ts';
+import type { NodePlan, Placement } from '../../../harness/systems/server-definition.ts';
 import { flagsOf } from '../sql/flags.ts';
 
 export const sqlPort = 26257;
@@ -10,7 +10,7 @@ export const peerPort = 26357;
 
 const volume = '/data';
 
-export function plan({ id, address, members, tls, programDir }: Placement): ContainerPlan {
+export function plan({ id, address, members, tls, programDir }: Placement): NodePlan {
   // CockroachDB treats a certificate's common name as the user name, and peers must be the user `node`.
   const security = (users: readonly string[], folder?: string) =>
     tls === undefined

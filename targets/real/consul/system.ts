@@ -1,9 +1,9 @@
 /** Consul, with a server on each node. */
 
 import {
-  type ContainerPlan,
   type Endpoint,
   installationOnPath,
+  type NodePlan,
   type Placement,
   recoveryAfter,
 } from '../../../harness/systems/server-definition.ts';
@@ -113,7 +113,7 @@ const tlsSettings = ({ caFile, certFile, keyFile }: TlsFiles): readonly string[]
   '-hcl=verify_incoming = true verify_outgoing = true',
 ];
 
-function plan({ id, address, members, tls }: Placement): ContainerPlan {
+function plan({ id, address, members, tls }: Placement): NodePlan {
   const toHaveIt = 'micromamba create --prefix ~/consul --channel conda-forge consul, then add --program-dir ~/consul';
   return {
     image: {

@@ -6,9 +6,9 @@ import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import { databasePorts, type PostgresDatabase, unprivilegedUser, urlOf } from '../../../harness/systems/databases.ts';
 import { raceDefaults } from '../../../harness/systems/descriptors/postgres.ts';
 import {
-  type ContainerPlan,
   defaultDataFolder,
   type Endpoint,
+  type NodePlan,
   type Placement,
 } from '../../../harness/systems/server-definition.ts';
 import { addToPath, machineImage } from '../postgres/installation.ts';
@@ -91,7 +91,7 @@ function plan(
   database: PostgresDatabase,
   { ports, folder, isRaceSearch }: Placement,
   scratch: readonly ScratchDatabase[] = [],
-): ContainerPlan {
+): NodePlan {
   const { image, path } = installationOf(database);
   const data = shellWord(`${folder}/postgres`);
   const settings = { ...defaults, ...database.settings };

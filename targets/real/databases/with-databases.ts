@@ -12,12 +12,12 @@ import {
   urlOf,
 } from '../../../harness/systems/databases.ts';
 import type {
-  ContainerPlan,
-  ContainerSystem,
   Endpoint,
+  NodePlan,
   Placement,
   Roles,
   ScratchServer,
+  ServerDefinition,
 } from '../../../harness/systems/server-definition.ts';
 import { checkStandIns, hostOfNode, refusalOperations, roleOfHost } from '../../../harness/systems/stand-ins.ts';
 import { displayList } from '../../../history/display.ts';
@@ -32,7 +32,7 @@ export interface DatabaseKind<Definition> {
   readonly fields: Readonly<Record<string, readonly [type: string, isValid: (value: unknown) => boolean]>>;
   /** Returns the reason why a setting is not allowed, if it is not. */
   refusalOf(setting: string, value: string): string | undefined;
-  plan(database: Definition, placement: Placement, scratch?: readonly ScratchDatabase[]): ContainerPlan;
+  plan(database: Definition, placement: Placement, scratch?: readonly ScratchDatabase[]): NodePlan;
   /** Present if the migration of another database may use an empty server of this kind. */
   scratchServer?(database: Definition, port: number): ScratchServer;
   /** Resolves with the server's version once it serves requests. */
@@ -100,7 +100,7 @@ const scratchDatabasesOf = (databases: Readonly<Record<string, Database>>): read
 function asPlaced(
   database: Database,
   { replacedSchema, omitsDefaults }: Placement,
-  { defaultEnvironment }: ContainerSystem,
+  { defaultEnvironment }: ServerDefinition,
 ): Database {
   if (!isSqlDatabase(database)) return database;
   const { migrate, migrateEnvironment, ...withoutMigration } = database;
@@ -113,7 +113,7 @@ function asPlaced(
 }
 
 /** Expanding a target twice, as `extendTarget` does, has the same result as expanding it once. */
-export function withDatabases<System extends ContainerSystem>(system: System): System {
+export function withDatabases<System extends ServerDefinition>(system: System): System {
   const { databases = {}, standIns = {}, roles, clientPorts, peerPorts, operations = [] } = system;
   if (system.databases === undefined && system.standIns === undefined) return system;
   checkStandIns(system.name, standIns);

@@ -1,9 +1,9 @@
 /** etcd: a key-value store replicated by Raft. */
 
 import {
-  type ContainerPlan,
   type Endpoint,
   installationOnPath,
+  type NodePlan,
   type Placement,
   recoveryAfter,
 } from '../../../harness/systems/server-definition.ts';
@@ -136,7 +136,7 @@ export const etcd = defineServer({
  * Plans a member. The heartbeat interval and election timeout are etcd's defaults, set explicitly because results
  * depend on them.
  */
-function plan(placement: Placement): ContainerPlan {
+function plan(placement: Placement): NodePlan {
   const { joined, tls } = placement;
   const flags = {
     // A subfolder, because etcd wants to create it with private permissions. A rejoining member needs an empty one.

@@ -7,9 +7,9 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { programIn } from '../../../harness/systems/program-dir.ts';
 import {
-  type ContainerPlan,
   type ImageSource,
   installationOnPath,
+  type NodePlan,
   type Placement,
 } from '../../../harness/systems/server-definition.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
@@ -66,7 +66,7 @@ ssl-mode=VERIFY_CA
 const groupTlsOptions = ({ caFile, certFile, keyFile }: TlsFiles): string =>
   `;socket.ssl=YES;socket.ssl_ca=${caFile};socket.ssl_cert=${certFile};socket.ssl_key=${keyFile}`;
 
-export function plan({ id, address, members, options, tls, programDir }: Placement): ContainerPlan {
+export function plan({ id, address, members, options, tls, programDir }: Placement): NodePlan {
   const base = programDir === undefined ? '/usr' : dirname(dirname(programIn(programDir, 'mariadbd')));
   const flags: Readonly<Record<string, string | undefined>> = {
     user: 'root',

@@ -1,5 +1,5 @@
 /** The image and files of a node that runs Hadoop's libraries. */
-import type { ContainerPlan, ImageSource, Member } from '../../../harness/systems/server-definition.ts';
+import type { ImageSource, Member, NodePlan } from '../../../harness/systems/server-definition.ts';
 import { imageOfJars } from '../java/jars.ts';
 import { configuration, jarsFor, type Program, sourceFilesOf, volume } from './program.ts';
 
@@ -35,7 +35,7 @@ interface Node {
 }
 
 /** Returns a plan without commands. The caller adds them as bash scripts. */
-export function nodePlan({ systems, programs, members, files }: Node): ContainerPlan {
+export function nodePlan({ systems, programs, members, files }: Node): NodePlan {
   const hosts = ['127.0.0.1 localhost\n', ...members.map(({ address, id }) => `${address} ${id}\n`)].join('');
   return {
     image: imageOf(systems, programs),

@@ -1,5 +1,5 @@
 /** Plans HDFS with two name nodes, a quorum of journal nodes, and automatic failover through ZooKeeper. */
-import type { ContainerPlan, Member, Placement } from '../../../harness/systems/server-definition.ts';
+import type { Member, NodePlan, Placement } from '../../../harness/systems/server-definition.ts';
 import { nodePlan } from '../hadoop/node.ts';
 import { commandOf, configuration, keyStore, type Program, type Settings, volume } from '../hadoop/program.ts';
 import { dataNodePorts, exitLog, nameNodePort, properties, siteFiles, xml } from '../hadoop/site.ts';
@@ -97,7 +97,7 @@ const programOf = (
   sources: ['hadoop/Daemons', 'hadoop/Gateway', ...sources],
 });
 
-export const plan = (placement: Placement): ContainerPlan =>
+export const plan = (placement: Placement): NodePlan =>
   placement.role === 'name' ? nameHost(placement) : dataHost(placement);
 
 /**
@@ -114,7 +114,7 @@ code=$?
 echo 'the name node lost its journals and is restarting'
 done`;
 
-function nameHost(placement: Placement): ContainerPlan {
+function nameHost(placement: Placement): NodePlan {
   const { id, members } = placement;
   const program = programOf(placement, `NameHost ${id === ofRole(members, 'name')[0]?.id}`, 'hdfs/NameHost');
   return {
@@ -124,7 +124,7 @@ function nameHost(placement: Placement): ContainerPlan {
   };
 }
 
-function dataHost(placement: Placement): ContainerPlan {
+function dataHost(placement: Placement): NodePlan {
   const { id, members } = placement;
   const servers = ofRole(members, 'data').map((member) => member.id);
   const zookeeper: Settings = {

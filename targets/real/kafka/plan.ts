@@ -1,5 +1,5 @@
 /** Starts a Kafka node, with a broker and a controller in one process. */
-import type { ContainerPlan, Placement } from '../../../harness/systems/server-definition.ts';
+import type { NodePlan, Placement } from '../../../harness/systems/server-definition.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { imageOfJars, jarsIn } from '../java/jars.ts';
 import { jarVersion, javaCommand } from '../java/java.ts';
@@ -45,7 +45,7 @@ function script(jars: string, archive: string | undefined): string {
   return `${kafkaVersion.command(jars)}\n[ -e ${volume}/logs/meta.properties ] || (${format}) || exit\n${java(`kafka.Kafka ${configuration} "$@"`)}`;
 }
 
-export function plan({ id, address, members, options, tls, programDir }: Placement): ContainerPlan {
+export function plan({ id, address, members, options, tls, programDir }: Placement): NodePlan {
   const protocol = tls === undefined ? 'PLAINTEXT' : 'SSL';
   const replicas = Math.min(replicationFactor, members.length);
   const settings = {

@@ -2,9 +2,9 @@
 
 import type { Document } from 'mongodb';
 import {
-  type ContainerPlan,
   type Endpoint,
   installationOnPath,
+  type NodePlan,
   type Placement,
   recoveryAfter,
 } from '../../../harness/systems/server-definition.ts';
@@ -123,7 +123,7 @@ async function makeCollections(endpoints: readonly Endpoint[]): Promise<void> {
   }
 }
 
-function plan({ tls }: Placement): ContainerPlan {
+function plan({ tls }: Placement): NodePlan {
   const toHaveIt =
     'micromamba create --prefix ~/mongodb --channel conda-forge mongodb, then add --program-dir ~/mongodb';
   return {

@@ -1,7 +1,7 @@
 /** Starts a MySQL node. The first start creates an empty database. */
 import { dirname } from 'node:path';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import type { ContainerPlan, Placement } from '../../../harness/systems/server-definition.ts';
+import type { NodePlan, Placement } from '../../../harness/systems/server-definition.ts';
 import { flagsOf } from '../sql/flags.ts';
 import { imageOf, serverIn } from './installation.ts';
 
@@ -24,7 +24,7 @@ const baseSettings = {
   'caching-sha2-password-auto-generate-rsa-keys': 'OFF',
 };
 
-export function plan({ id, members, options, tls, programDir }: Placement): ContainerPlan {
+export function plan({ id, members, options, tls, programDir }: Placement): NodePlan {
   const index = members.findIndex((member) => member.id === id);
   const settings = {
     ...baseSettings,

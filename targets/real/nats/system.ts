@@ -2,9 +2,9 @@
 
 import { findIn } from '../../../harness/systems/program-dir.ts';
 import {
-  type ContainerPlan,
   type Endpoint,
   installationOnPath,
+  type NodePlan,
   type Placement,
   recoveryAfter,
 } from '../../../harness/systems/server-definition.ts';
@@ -114,7 +114,7 @@ export const nats = defineServer({
   clients: { set: openSet, register: openRegister, 'work-queue': openWorkQueue },
 });
 
-function plan({ id, members, options, tls }: Placement): ContainerPlan {
+function plan({ id, members, options, tls }: Placement): NodePlan {
   const certificates = tls && { ca_file: tls.caFile, cert_file: tls.certFile, key_file: tls.keyFile, verify: true };
   const secure = certificates === undefined ? '' : `tls: ${JSON.stringify(certificates, null, 2)}\n`;
   const routes = members.map((member) => `nats://${member.address}:${clusterPort}`);

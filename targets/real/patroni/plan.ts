@@ -1,7 +1,7 @@
 /** Plans a node with an etcd member and Patroni, which manages the node's PostgreSQL. */
 
 import { findIn, rootOf } from '../../../harness/systems/program-dir.ts';
-import type { ContainerPlan, ImageSource, Placement } from '../../../harness/systems/server-definition.ts';
+import type { ImageSource, NodePlan, Placement } from '../../../harness/systems/server-definition.ts';
 import { memberFlags } from '../etcd/members.ts';
 import { postgresPort } from '../postgres/connection.ts';
 import {
@@ -21,7 +21,7 @@ const etcdPort = 2379;
 
 const volume = '/data';
 
-export function plan(placement: Placement): ContainerPlan {
+export function plan(placement: Placement): NodePlan {
   const { programDir } = placement;
   const etcd = ['exec etcd', ...flagsOf(memberFlags(placement, `${volume}/etcd`))].join(' ');
   return {

@@ -5,10 +5,10 @@ import { basename, dirname, join } from 'node:path';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import { programIn } from '../../../harness/systems/program-dir.ts';
 import {
-  type ContainerPlan,
   type ImageSource,
   installationOnPath,
   type MachineProgram,
+  type NodePlan,
 } from '../../../harness/systems/server-definition.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { lacksSetting } from '../known-settings.ts';
@@ -24,7 +24,7 @@ const userId = 999;
 export const asPostgres = {
   user: `${userId}:${userId}`,
   files: { '/etc/passwd': `postgres:x:${userId}:${userId}::/:/bin/sh\n` },
-} as const satisfies Partial<ContainerPlan>;
+} as const satisfies Partial<NodePlan>;
 
 /** Non-default settings for every server. */
 export const serverSettings = {

@@ -1,5 +1,5 @@
 /** The services of the shared SQL clients, and those that need PostgreSQL's sequences and row locks. */
-import type { ContainerSystem, Endpoint } from '../../../harness/systems/server-definition.ts';
+import type { Endpoint, ServerDefinition } from '../../../harness/systems/server-definition.ts';
 import type { ServiceName } from '../../../node-contract/service.ts';
 import { txnConflict } from '../ops.ts';
 import { clientFactory, type ExecuteOp } from '../sql/client.ts';
@@ -51,7 +51,7 @@ const access: SqlAccess = {
   isRolledBack,
 };
 
-export const clients: ContainerSystem['clients'] = {
+export const clients: ServerDefinition['clients'] = {
   ...clientsOf(access),
   'work-queue': clientFactory(access, workQueue),
   'unique-ids': clientFactory(access, uniqueIds),

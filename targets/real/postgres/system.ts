@@ -1,6 +1,6 @@
 /** A single PostgreSQL server, without replicas or failover. */
 
-import type { ContainerPlan, Endpoint, Placement } from '../../../harness/systems/server-definition.ts';
+import type { Endpoint, NodePlan, Placement } from '../../../harness/systems/server-definition.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
 import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';
@@ -73,7 +73,7 @@ export const postgres = defineServer({
   clients,
 });
 
-function plan({ options, tls, programDir }: Placement): ContainerPlan {
+function plan({ options, tls, programDir }: Placement): NodePlan {
   const settings = {
     ...serverSettingsFor(programDir),
     ...tlsSettings(tls),

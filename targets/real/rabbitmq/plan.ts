@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { rootOf } from '../../../harness/systems/program-dir.ts';
-import type { ContainerPlan, ImageSource, Placement } from '../../../harness/systems/server-definition.ts';
+import type { ImageSource, NodePlan, Placement } from '../../../harness/systems/server-definition.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { amqpPort } from './client.ts';
 import { managementPort } from './management.ts';
@@ -56,7 +56,7 @@ const selectedScript = `PATH=$PATH:/usr/lib/erlang/bin
 unset RABBITMQ_CONFIG_FILES
 exec rabbitmq-server "$@"`;
 
-export function plan({ id, members: nodes, options, tls, programDir }: Placement): ContainerPlan {
+export function plan({ id, members: nodes, options, tls, programDir }: Placement): NodePlan {
   const settings = [
     ...listeners(tls),
     'loopback_users = none',

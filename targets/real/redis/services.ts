@@ -1,6 +1,6 @@
 /** Maps the ops of each service to Redis's commands. */
 
-import type { ContainerSystem } from '../../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../../harness/systems/server-definition.ts';
 import type { Json } from '../../../node-contract/message.ts';
 import type { ServiceOp } from '../../../node-contract/service.ts';
 import type { MicroOp } from '../../../node-contract/services/txn.ts';
@@ -93,7 +93,7 @@ const openTxn = clientFactory(async (redis, op) => {
   return { type: 'ok', value };
 });
 
-export const clients: ContainerSystem['clients'] = {
+export const clients: ServerDefinition['clients'] = {
   register: openRegister,
   set: openSet,
   counter: openCounter,

@@ -2,12 +2,12 @@
 
 import { reachPort } from '../../../harness/systems/reach.ts';
 import {
-  type ContainerPlan,
-  type ContainerSystem,
   type Endpoint,
   installationOnPath,
+  type NodePlan,
   type Placement,
   recoveryAfter,
+  type ServerDefinition,
 } from '../../../harness/systems/server-definition.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { defineServer } from '../define-server.ts';
@@ -41,7 +41,7 @@ const unsynced: Terms = {
 };
 
 /** A single Redis has no failover, so its guarantees depend only on syncing. */
-const guaranteesWith: NonNullable<ContainerSystem['guaranteesWith']> = (
+const guaranteesWith: NonNullable<ServerDefinition['guaranteesWith']> = (
   { appendfsync },
   _service,
   _isBalanced,
@@ -155,7 +155,7 @@ function listening(port: number, tls: TlsFiles | undefined): readonly string[] {
 }
 
 /** Redis and Sentinel persist state by rewriting their configuration files, so the plan writes them only once. */
-function plan({ role, address, members, options, tls }: Placement): ContainerPlan {
+function plan({ role, address, members, options, tls }: Placement): NodePlan {
   const master = members[0]?.address as string;
   const quorum = Math.floor(members.filter(hasSentinel).length / 2) + 1;
   const commonLines = ['bind * -::*', 'protected-mode no', `dir ${volume}`];

@@ -5,7 +5,7 @@
  */
 
 import { imageOrServer } from '../../../harness/systems/program-dir.ts';
-import type { ContainerPlan, Placement } from '../../../harness/systems/server-definition.ts';
+import type { NodePlan, Placement } from '../../../harness/systems/server-definition.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { clientPort } from '../kafka/client.ts';
 
@@ -21,7 +21,7 @@ function encryptionSettings({ keyFile, certFile, caFile }: TlsFiles) {
   return { kafka_api_tls: [{ name: listener, ...mutual }], rpc_server_tls: mutual };
 }
 
-export function plan({ address, members, options, tls, programDir }: Placement): ContainerPlan {
+export function plan({ address, members, options, tls, programDir }: Placement): NodePlan {
   const nodeSettings = {
     data_directory: volume,
     // Skips the startup checks of memory and the file system.

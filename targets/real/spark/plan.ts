@@ -3,7 +3,7 @@
  * output.
  */
 import { dirname } from 'node:path';
-import type { ContainerPlan, Placement } from '../../../harness/systems/server-definition.ts';
+import type { NodePlan, Placement } from '../../../harness/systems/server-definition.ts';
 import { nodePlan } from '../hadoop/node.ts';
 import {
   commandOf,
@@ -159,7 +159,7 @@ function programsOf(placement: Placement): Readonly<Record<string, Program>> {
   };
 }
 
-export function plan(placement: Placement): ContainerPlan {
+export function plan(placement: Placement): NodePlan {
   const { id, role, members, programDir } = placement;
   const programs = programsOf(placement);
   return {

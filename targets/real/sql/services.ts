@@ -3,7 +3,7 @@
  * does not convert those.
  */
 
-import type { ContainerSystem } from '../../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../../harness/systems/server-definition.ts';
 import type { Transfer } from '../../../node-contract/services/bank.ts';
 import { preconditionFailed } from '../ops.ts';
 import { clientFactory, type ExecuteOp, type Query } from './client.ts';
@@ -53,7 +53,7 @@ async function balanceOf(account: number, query: Query): Promise<number> {
 }
 
 /** Returns the client factories for all SQL services. */
-export const clientsOf = (access: SqlAccess): ContainerSystem['clients'] => ({
+export const clientsOf = (access: SqlAccess): ServerDefinition['clients'] => ({
   txn: clientFactory(access, txn),
   register: clientFactory(access, register),
   bank: clientFactory(access, bank),

@@ -1,7 +1,7 @@
 /** Starts TiDB's three kinds of nodes. Each has an official image whose entrypoint is the server. */
 
 import { imageOrServer } from '../../../harness/systems/program-dir.ts';
-import type { ContainerPlan, Placement } from '../../../harness/systems/server-definition.ts';
+import type { NodePlan, Placement } from '../../../harness/systems/server-definition.ts';
 import { flagsOf } from '../sql/flags.ts';
 
 /** The service port of each role. */
@@ -80,7 +80,7 @@ const tidb = (placement: Placement): Server => ({
   },
 });
 
-export function plan(placement: Placement): ContainerPlan {
+export function plan(placement: Placement): NodePlan {
   const role = placement.role as Role;
   const { flags, file } = { pd, tikv, tidb }[role](placement);
   const lines = Object.entries(file).map(([key, value]) => `${key} = ${JSON.stringify(value)}\n`);

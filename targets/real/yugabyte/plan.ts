@@ -2,7 +2,7 @@
 
 import { dirname } from 'node:path/posix';
 import { imageOrServer } from '../../../harness/systems/program-dir.ts';
-import type { ContainerPlan, Placement } from '../../../harness/systems/server-definition.ts';
+import type { NodePlan, Placement } from '../../../harness/systems/server-definition.ts';
 import { flagsOf } from '../sql/flags.ts';
 
 export const sqlPort = 5433;
@@ -10,7 +10,7 @@ export const peerPorts = { master: 7100, tserver: 9100 } as const;
 
 const volume = '/data';
 
-export function plan({ address, members, options, tls, programDir }: Placement): ContainerPlan {
+export function plan({ address, members, options, tls, programDir }: Placement): NodePlan {
   const masters = members.map((member) => `${member.address}:${peerPorts.master}`).join(',');
   const commonFlags = {
     fs_data_dirs: volume,

@@ -2,8 +2,8 @@
 
 import { existsSync } from 'node:fs';
 import {
-  type ContainerPlan,
   type ImageSource,
+  type NodePlan,
   type Placement,
   recoveryAfter,
 } from '../../../harness/systems/server-definition.ts';
@@ -142,7 +142,7 @@ const tlsSettings = ({ caFile, keyAndCertFile }: TlsFiles): readonly string[] =>
   ]),
 ];
 
-function plan({ id, members, tls, options, programDir }: Placement): ContainerPlan {
+function plan({ id, members, tls, options, programDir }: Placement): NodePlan {
   const transactions = tunedValue(snapCount, options);
   const isDynamic = options.reconfig === 'true';
   const configuration = `${isDynamic ? volume : '/conf'}/zoo.cfg`;

@@ -5,13 +5,13 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { type ContainerSystem, defineConfig, defineScenario, defineTarget } from 'ftest';
+import { defineConfig, defineScenario, defineTarget, type ServerDefinition } from 'ftest';
 
 const { FTEST_PYTHON: python = 'python3', FTEST_RUNNERS = '' } = process.env;
 
 const beside = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 
-const shopOn = (name: string, app: readonly string[], worker: readonly string[]): ContainerSystem =>
+const shopOn = (name: string, app: readonly string[], worker: readonly string[]): ServerDefinition =>
   defineTarget({
     name,
     options: [

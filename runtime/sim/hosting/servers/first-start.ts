@@ -1,6 +1,6 @@
 /** Runs the first start of a database's container, in which its entry script creates the data, and stops it cleanly. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ContainerPlan } from '../../../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../../../harness/systems/server-definition.ts';
 import { initializeTimeoutMs } from '../../../servers/initial-data.ts';
 import { withTimeout } from '../../../with-timeout.ts';
 import type { NativeDisk } from '../../linux/files/disk.ts';
@@ -17,7 +17,7 @@ const stopDelayMs = 1000;
 const transientFile = /(?:\.(?:log|err|pid|lock)|_history)$/;
 
 /** Returns whether the volumes now have all that the start has left. If not, each run must repeat it, and reports any failure. */
-export async function runFirstStart(disk: NativeDisk, plan: ContainerPlan, port: number): Promise<boolean> {
+export async function runFirstStart(disk: NativeDisk, plan: NodePlan, port: number): Promise<boolean> {
   const sandbox = new SimulatedSandbox(disk, plan);
   await sandbox.create();
   await sandbox.attach(() => {});

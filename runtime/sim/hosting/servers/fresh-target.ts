@@ -5,7 +5,7 @@
 import { resolve } from 'node:path';
 import type { Test } from '../../../../harness/parts/test.ts';
 import type { Workload } from '../../../../harness/parts/test-parts.ts';
-import type { ContainerSystem } from '../../../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../../../harness/systems/server-definition.ts';
 import { withKind } from '../../../../harness/systems/target-kind.ts';
 import { escapeRule } from '../../machine/escapes.ts';
 import type { World } from '../../machine/world.ts';
@@ -23,14 +23,14 @@ export async function freshTarget(
   config: string,
   { system: { name }, spec }: Test,
   ftest: unknown,
-): Promise<{ readonly system?: ContainerSystem; readonly scenario?: Test['scenario'] }> {
+): Promise<{ readonly system?: ServerDefinition; readonly scenario?: Test['scenario'] }> {
   const modules = new Modules(harness, (id) => (id === 'ftest' ? ftest : loadBuiltin(id)), { name: 'jiti' });
   const rule = harness.stateOf(escapeRule);
   rule.isTolerated = true;
   try {
     const file = resolve(config);
     const { targets = [], workloads = [] } = (await modules.importModule(file, file, undefined, false)).default;
-    const system = targets.map(withKind).findLast((each: ContainerSystem) => each.name === name);
+    const system = targets.map(withKind).findLast((each: ServerDefinition) => each.name === name);
     const scenario = workloads.find((each: Workload) => each.name === spec.workload)?.scenario;
     return rule.hasEscaped ? {} : { system, scenario };
   } catch {
@@ -41,7 +41,7 @@ export async function freshTarget(
 }
 
 /** Gives a fresh target what has been added to the loaded one: its images, or the services of its stack. */
-export function withResolvedParts(fresh: ContainerSystem, loaded: ContainerSystem): ContainerSystem {
+export function withResolvedParts(fresh: ServerDefinition, loaded: ServerDefinition): ServerDefinition {
   if (loaded.stack === undefined) return { ...fresh, ...(loaded.images && { images: loaded.images }) };
   const { plan, clientPorts, peerPorts, stack } = loaded;
   return { ...loaded, ...fresh, plan, clientPorts, peerPorts, stack };

@@ -5,7 +5,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { type NodeCommand, nodeCommandOf, scriptCommandOf } from '../../../../harness/systems/node-command.ts';
-import type { ContainerPlan } from '../../../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../../../harness/systems/server-definition.ts';
 import { refuseGeneratedModule } from '../../../../races/harvest/generated-files.ts';
 import { filesToWrite } from '../../../servers/planned-files.ts';
 import { user } from '../../machine/facts.ts';
@@ -17,7 +17,7 @@ import { resolveFile } from '../../nodejs/programs/sources.ts';
 /** Finds the program on this machine. A plan for a container names paths in its image, which its build context has. */
 export function launchOf(
   id: string,
-  plan: ContainerPlan,
+  plan: NodePlan,
   generatedFiles: ReadonlySet<string> = new Set(),
 ): Omit<Launch, 'output' | 'exited'> {
   const { image, workingFolder, entrypoint = [], command = [] } = plan;
@@ -63,7 +63,7 @@ function programOf(
 }
 
 /** Reads a file of the plan or of this machine. */
-function textOf(path: string, plan: ContainerPlan): string | undefined {
+function textOf(path: string, plan: NodePlan): string | undefined {
   const planned = filesToWrite(plan, true).find((file) => file.path === path);
   return planned?.text ?? (existsSync(path) ? readFileSync(path, 'utf8') : undefined);
 }

@@ -6,7 +6,7 @@ import type { Test } from '../../../../harness/parts/test.ts';
 import { isClusterMember } from '../../../../harness/run/start-up.ts';
 import { databaseOfNode, descriptorOfKind } from '../../../../harness/systems/databases.ts';
 import { hasDistinctPorts, sharesLocalhost } from '../../../../harness/systems/localhost.ts';
-import { type ContainerPlan, type ContainerSystem, mainPortOf } from '../../../../harness/systems/server-definition.ts';
+import { mainPortOf, type NodePlan, type ServerDefinition } from '../../../../harness/systems/server-definition.ts';
 import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
 import { withAdapters } from '../../../../races/harvest/adapter-files.ts';
 import { followSuite, suiteHostsOf } from '../../../../races/harvest/server/harvest-network.ts';
@@ -75,12 +75,12 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
   readonly #world: World;
   readonly #machines = new Map<string, Machine>();
   readonly #test: Test;
-  readonly #system: ContainerSystem;
+  readonly #system: ServerDefinition;
   /** The disks of the nodes that have loaded the code for stack tags. */
   readonly #taggingDisks: NativeDisk[] = [];
   readonly #clientPrograms: ClientPrograms;
 
-  constructor(world: World, test: Test, system: ContainerSystem, boot: Boot) {
+  constructor(world: World, test: Test, system: ServerDefinition, boot: Boot) {
     this.#system = system;
     this.#test = test;
     this.#world = world;
@@ -139,7 +139,7 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
     return new SimulatedProcess(this.#world.harness.machine, start, events);
   };
 
-  async sandboxOf(id: string, plan: ContainerPlan): Promise<SystemSandbox> {
+  async sandboxOf(id: string, plan: NodePlan): Promise<SystemSandbox> {
     const machine = this.#machines.get(id) as Machine;
     const host = hostOfNode(this.#system, id);
     if (host !== undefined)
@@ -148,7 +148,7 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
     const disk = isNative
       ? new NativeDisk(machine, needsDiskModel(this.#test), plan.container !== undefined)
       : diskOf(machine);
-    const sandboxFor = (each: ContainerPlan) =>
+    const sandboxFor = (each: NodePlan) =>
       sandboxForPlan(each, (programPlan) => new SimulatedSandbox(disk, programPlan));
     machine.failpoints = new Failpoints(machine, disk instanceof NativeDisk ? disk.kernel : undefined);
     disk.disk.model = diskModelOf(this.#test.spec);

@@ -1,7 +1,7 @@
 /** Explains the two usual reasons why a server does not work in the simulator: a wrong port, and a missing database. */
 
 import { allDescriptors, anyTitleOf, databasePorts } from '../../../../harness/systems/databases.ts';
-import type { ContainerSystem } from '../../../../harness/systems/server-definition.ts';
+import type { ServerDefinition } from '../../../../harness/systems/server-definition.ts';
 import type { BoundAddress } from '../../../../races/model/harvest/suite-server.ts';
 import type { ListeningPort } from '../../../servers/wrong-ports.ts';
 import type { Machine } from '../../machine/incarnation.ts';
@@ -12,7 +12,7 @@ import type { World } from '../../machine/world.ts';
 /** Returns a sentence if a node called a local port on which nothing ever listened. */
 export function missingServerHints(
   world: World,
-  { databases = {}, stack, clusterFile }: ContainerSystem,
+  { databases = {}, stack, clusterFile }: ServerDefinition,
 ): readonly string[] {
   const [first] = world.stateOf(listenersOf).neverBound.values();
   if (first === undefined) return [];

@@ -15,7 +15,7 @@ import { driveRealTime } from '../../../../harness/run/real-time-driver.ts';
 import { startFailureOf } from '../../../../harness/run/start-up.ts';
 import { FaultPeriod } from '../../../../harness/scenarios/fault-period.ts';
 import { databaseOfNode } from '../../../../harness/systems/databases.ts';
-import { type ContainerSystem, mainPortOf } from '../../../../harness/systems/server-definition.ts';
+import { mainPortOf, type ServerDefinition } from '../../../../harness/systems/server-definition.ts';
 import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
 import type { Op } from '../../../../history/op.ts';
 import { failedStartOf } from '../../../../races/harvest/server/harvest-network.ts';
@@ -46,7 +46,7 @@ import { listeningHints, missingServerHints } from './port-hints.ts';
 import { siteTriggersOf } from './site-triggers.ts';
 import { SiteWatcher } from './site-watcher.ts';
 
-export async function runServers(session: Session, system: ContainerSystem, world: World): Promise<Execution> {
+export async function runServers(session: Session, system: ServerDefinition, world: World): Promise<Execution> {
   const { test, journal, signal } = session;
   const observer = new Observer(journal);
   const boot = new Boot(world, test.spec);
@@ -163,7 +163,7 @@ async function start(
   cluster: PodCluster,
   hosting: SystemNodes,
   session: Session,
-  system: ContainerSystem,
+  system: ServerDefinition,
   world: World,
   boot: Boot,
 ): Promise<StartFailure | undefined> {
@@ -204,7 +204,7 @@ async function start(
   }
 }
 
-function startLineHints(error: Error, { clusterFile, stack }: ContainerSystem): readonly string[] {
+function startLineHints(error: Error, { clusterFile, stack }: ServerDefinition): readonly string[] {
   if (clusterFile === undefined || stack !== undefined || !(error instanceof NodeNotReady)) return [];
   return [
     `Check the start line in ${clusterFile}. If a node first needs a folder or another step, add "prepare: COMMAND".`,

@@ -3,7 +3,7 @@
 import { constants } from 'node:os';
 import { PostgresLogMask } from '../../../../application/credentials/sql-secrets.ts';
 import type { DamagedFile, FileDamage } from '../../../../harness/spec/fault.ts';
-import type { ContainerPlan } from '../../../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../../../harness/systems/server-definition.ts';
 import type { CommandEnding, RunningCommand } from '../../../compose/command-runner.ts';
 import { LineSplitter } from '../../../host/wire.ts';
 import { serverOf } from '../../../installed.ts';
@@ -43,14 +43,14 @@ export class SimulatedSandbox implements Sandbox {
   /** The further programs that run in the container, which end and pause with its command. */
   readonly #guests = new Set<NativeProgram>();
   readonly #disk: SimulatedDisk;
-  readonly #plan: ContainerPlan;
+  readonly #plan: NodePlan;
   readonly #startProgram: (streams: Streams) => Program | NativeProgram;
   #program: Program | NativeProgram | undefined;
   #streams: Streams | undefined;
   #exited = Promise.resolve(0);
 
   /** The kind of disk decides whether the program runs under the supervisor. */
-  constructor(disk: SimulatedDisk, plan: ContainerPlan) {
+  constructor(disk: SimulatedDisk, plan: NodePlan) {
     const { machine } = disk;
     this.machine = machine;
     this.#disk = disk;

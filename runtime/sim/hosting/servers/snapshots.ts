@@ -8,7 +8,7 @@ import { createHash } from 'node:crypto';
 import type { Announce } from '../../../../harness/run/interfaces.ts';
 import type { Ownership } from '../../../../harness/systems/container-settings.ts';
 import { databasePorts, type PreparedData } from '../../../../harness/systems/databases.ts';
-import type { ContainerPlan, ScratchServer } from '../../../../harness/systems/server-definition.ts';
+import type { NodePlan, ScratchServer } from '../../../../harness/systems/server-definition.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import manifest from '../../../../package.json' with { type: 'json' };
 import { statOf, type TreeEntry } from '../../../disk/file-tree.ts';
@@ -68,11 +68,11 @@ const installations = new Map<string, string>();
 
 /** Ends a run before any node starts. The caller prepares the snapshot, and runs the test again. */
 export class SnapshotMissing extends Error {
-  readonly #plan: ContainerPlan;
+  readonly #plan: NodePlan;
   readonly #path: string;
   readonly #startMs: number;
 
-  constructor(plan: ContainerPlan, path: string, startMs: number) {
+  constructor(plan: NodePlan, path: string, startMs: number) {
     super("a plan's volumes have not been prepared");
     this.#plan = plan;
     this.#path = path;
@@ -96,7 +96,7 @@ export class SnapshotMissing extends Error {
   }
 }
 
-async function emptySnapshotOf(plan: ContainerPlan, supervision: Supervision): Promise<Snapshot | undefined> {
+async function emptySnapshotOf(plan: NodePlan, supervision: Supervision): Promise<Snapshot | undefined> {
   const empty = emptyDataOf(plan, installationOf(plan));
   if (empty === undefined) return undefined;
   const cached = await loadInitialData<Snapshot>(empty.path);
@@ -106,12 +106,7 @@ async function emptySnapshotOf(plan: ContainerPlan, supervision: Supervision): P
   return made;
 }
 
-function makeSnapshot(
-  plan: ContainerPlan,
-  startMs: number,
-  supervision: Supervision,
-  base?: Snapshot,
-): Promise<Snapshot> {
+function makeSnapshot(plan: NodePlan, startMs: number, supervision: Supervision, base?: Snapshot): Promise<Snapshot> {
   const main = async (world: World): Promise<Snapshot> => {
     world.wallClock.startMs = startMs;
     const contents = await initialize(world, plan, base);
@@ -144,7 +139,7 @@ export function checkSnapshotsAgain(search?: string): void {
  *
  * @param imageFolder Given if the runs that use it are to share the files. Their inode numbers then differ between commands.
  */
-export function restoreSnapshot(disk: NativeDisk, plan: ContainerPlan, imageFolder?: string): PreparedData | undefined {
+export function restoreSnapshot(disk: NativeDisk, plan: NodePlan, imageFolder?: string): PreparedData | undefined {
   const { wallClock } = disk.machine.world;
   const path = runAs(undefined, () => entryPathOf(plan, `${installationOf(plan)} ${wallClock.startMs}`, true));
   const snapshot = snapshots.get(path);
@@ -160,7 +155,7 @@ export function restoreSnapshot(disk: NativeDisk, plan: ContainerPlan, imageFold
 }
 
 /** Identifies the programs that make a plan's snapshot. Must be called outside the simulation. */
-function installationOf(plan: ContainerPlan): string {
+function installationOf(plan: NodePlan): string {
   const simulator = [supervisorExecutable(), manifest.version];
   const { container, entrypoint, command, preparation } = plan;
   if (container !== undefined)
@@ -178,7 +173,7 @@ function installationOf(plan: ContainerPlan): string {
 
 export function unpackVolumes(
   disk: NativeDisk,
-  plan: ContainerPlan,
+  plan: NodePlan,
   { volumes, owners = [] }: Pick<Snapshot, 'volumes' | 'owners'>,
   imageFolder?: string,
 ): void {
@@ -202,7 +197,7 @@ async function startScratchServer(disk: NativeDisk, { command, readyLine }: Scra
   await withTimeout(initializeTimeoutMs, () => Promise.race([ready, ended]));
 }
 
-function packVolumes(disk: NativeDisk, { volumes: folders = [] }: ContainerPlan): Pick<Snapshot, 'volumes' | 'owners'> {
+function packVolumes(disk: NativeDisk, { volumes: folders = [] }: NodePlan): Pick<Snapshot, 'volumes' | 'owners'> {
   const { root } = disk.kernel;
   const volumes = folders.map((folder) => disk.pack(folder));
   if (!(root instanceof ImageRoot)) return { volumes };
@@ -212,7 +207,7 @@ function packVolumes(disk: NativeDisk, { volumes: folders = [] }: ContainerPlan)
 
 async function initialize(
   world: World,
-  plan: ContainerPlan,
+  plan: NodePlan,
   base: Snapshot | undefined,
 ): Promise<Omit<Snapshot, 'durationMs'>> {
   const recorder = runAs(undefined, () => new ReadRecorder());

@@ -1,7 +1,7 @@
 /** Hosts the services of a Compose stack on simulated machines. */
 
 import type { Test } from '../../../../harness/parts/test.ts';
-import type { ContainerPlan } from '../../../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../../../harness/systems/server-definition.ts';
 import type { Observer } from '../../../cluster/observer.ts';
 import { attachmentsOf, hostNamesOf } from '../../../compose/networks.ts';
 import { describeVoidstar, SdkOutput, voidstarPath } from '../../../compose/sdk-output.ts';
@@ -48,7 +48,7 @@ class SimulatedStack implements StackHost {
     return this.services.get(id)!.starts;
   }
 
-  async sandboxOf(id: string, plan: ContainerPlan): Promise<SystemSandbox> {
+  async sandboxOf(id: string, plan: NodePlan): Promise<SystemSandbox> {
     const container = this.stack.containers.find((each) => each.id === id);
     if (container === undefined) return this.#machines.sandboxOf(id, plan);
     const made = await this.#machines.sandboxOf(id, {

@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import type { ContainerSettings } from '../../../../harness/systems/container-settings.ts';
-import type { ContainerPlan } from '../../../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../../../harness/systems/server-definition.ts';
 import { storeEntriesOf } from '../../../disk/store-entries.ts';
 import { nameServer } from '../../machine/network/name-server.ts';
 import { readFileSync, symlinkSync } from '../checkpoint/taped-files.ts';
@@ -27,12 +27,12 @@ export const imageDigestsOf = (): Map<string, string> => new Map();
 export class Container {
   readonly root: ImageRoot;
   readonly #disk: NativeDisk;
-  readonly #plan: ContainerPlan;
+  readonly #plan: NodePlan;
   readonly #settings: ContainerSettings;
   #knownUser: ContainerUser | undefined;
   #mainLaunch: NativeLaunch | undefined;
 
-  constructor(disk: NativeDisk, plan: ContainerPlan, settings: ContainerSettings) {
+  constructor(disk: NativeDisk, plan: NodePlan, settings: ContainerSettings) {
     const { root } = disk.kernel;
     if (!(root instanceof ImageRoot)) throw mixedVersions(disk.machine.id);
     this.root = root;

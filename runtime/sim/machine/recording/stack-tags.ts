@@ -9,7 +9,7 @@ import { frameAt, framesMax, isDataAccessFile, stackTag } from '../../../../appl
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import type { CallingFrame } from '../../../../harness/recording/program-steps.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
-import type { ContainerPlan } from '../../../../harness/systems/server-definition.ts';
+import type { NodePlan } from '../../../../harness/systems/server-definition.ts';
 import type { Machine } from '../incarnation.ts';
 import { sourceMapOf } from '../source-maps.ts';
 
@@ -122,7 +122,7 @@ Module.prototype.load = function (file) {
 };
 `;
 
-export const withStackTags = (plan: ContainerPlan): ContainerPlan => ({
+export const withStackTags = (plan: NodePlan): NodePlan => ({
   ...plan,
   files: { ...plan.files, [scriptPath]: script },
   environment: {

@@ -3,11 +3,7 @@
 import { usingMysql } from '../../../../application/sql/mysql-client.ts';
 import { shellWord } from '../../../../harness/diagnostics/shell-word.ts';
 import { databasePorts, type MysqlDatabase, unprivilegedUser, urlOf } from '../../../../harness/systems/databases.ts';
-import {
-  type ContainerPlan,
-  defaultDataFolder,
-  type Placement,
-} from '../../../../harness/systems/server-definition.ts';
+import { defaultDataFolder, type NodePlan, type Placement } from '../../../../harness/systems/server-definition.ts';
 import { flagsOf } from '../../sql/flags.ts';
 import { preparationFields, preparationOf, type ScratchDatabase } from '../preparation.ts';
 import type { DatabaseKind } from '../with-databases.ts';
@@ -92,7 +88,7 @@ function plan(
   database: MysqlDatabase,
   { ports, folder }: Placement,
   scratch: readonly ScratchDatabase[] = [],
-): ContainerPlan {
+): NodePlan {
   const { product, image, server, createData } = installationOf(database);
   const given = Object.entries(database.settings ?? {}).map(([name, value]) => [withDashes(name), value]);
   const settings = { ...defaults[product], ...Object.fromEntries(given) };

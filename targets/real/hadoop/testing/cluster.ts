@@ -2,18 +2,13 @@
 import { existsSync } from 'node:fs';
 import { isThorough } from '../../../../dev/testing/cases.ts';
 import { rolesOf } from '../../../../harness/systems/roles.ts';
-import type { ContainerPlan, ContainerSystem, Placement } from '../../../../harness/systems/server-definition.ts';
+import type { NodePlan, Placement, ServerDefinition } from '../../../../harness/systems/server-definition.ts';
 import { withKind } from '../../../../harness/systems/target-kind.ts';
 import { readTargetOptions } from '../../../../harness/systems/target-options.ts';
 import { whyNoNamespaces } from '../../../../runtime/testing/namespaces.ts';
 
 /** Plans one node, with three nodes in the first role. `option` has the syntax of `--target-option`. */
-export function planOf(
-  system: ContainerSystem,
-  id: string,
-  option?: string,
-  besides?: Partial<Placement>,
-): ContainerPlan {
+export function planOf(system: ServerDefinition, id: string, option?: string, besides?: Partial<Placement>): NodePlan {
   const members = rolesOf(withKind(system), { nodes: 3, options: {} })
     .flatMap(({ role, nodes }) => nodes.map((node) => ({ id: node, role })))
     .map((member, i) => ({ ...member, address: `127.0.0.${i + 2}`, ports: {} }));

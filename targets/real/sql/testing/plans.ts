@@ -3,9 +3,9 @@ import { spawnSync } from 'node:child_process';
 import { expect } from 'vitest';
 import { isKnownLimitation } from '../../../../harness/parts/guarantees.ts';
 import {
-  type ContainerPlan,
-  type ContainerSystem,
   defaultDataFolder as folder,
+  type NodePlan,
+  type ServerDefinition,
 } from '../../../../harness/systems/server-definition.ts';
 import { tlsFilesBeside } from '../../../../harness/systems/tls.ts';
 import { checkPlan } from '../../../../harness/systems/validate-target.ts';
@@ -24,7 +24,7 @@ interface Cluster {
  * parse.
  */
 export function planned(
-  system: ContainerSystem,
+  system: ServerDefinition,
   { ids = ['n1', 'n2', 'n3'], options = {}, tls }: Cluster = {},
 ): readonly string[] {
   const members = ids.map((id, i) => ({ id, role: id.replace(/\d+$/, ''), address: `192.0.2.${i + 1}`, ports: {} }));
@@ -39,8 +39,8 @@ export function planned(
   });
 }
 
-const commandsOf = ({ entrypoint = [], command = [], processes = { only: { command } } }: ContainerPlan) =>
+const commandsOf = ({ entrypoint = [], command = [], processes = { only: { command } } }: NodePlan) =>
   Object.values(processes).map((each) => [...entrypoint, ...each.command]);
 
-export const isLimit = (system: ContainerSystem, options: Options, property: string, ...faults: string[]): boolean =>
+export const isLimit = (system: ServerDefinition, options: Options, property: string, ...faults: string[]): boolean =>
   isKnownLimitation(system.guaranteesWith!(options, 'txn'), property, faults);

@@ -1,7 +1,7 @@
 /** Shared tests for the clients of SQL and document databases. */
 import { expect, test } from 'vitest';
 import { reachAmong } from '../../../../harness/systems/reach.ts';
-import type { ContainerSystem, Endpoint } from '../../../../harness/systems/server-definition.ts';
+import type { Endpoint, ServerDefinition } from '../../../../harness/systems/server-definition.ts';
 import { freePorts } from '../../../../runtime/real/loopback/free-ports.ts';
 
 export const never = new AbortController().signal;
@@ -14,7 +14,7 @@ export async function freeEndpoint(port: number): Promise<Endpoint> {
 
 /** Executes one op with a new client. */
 export async function invoke(
-  system: ContainerSystem,
+  system: ServerDefinition,
   endpoint: Endpoint,
   service: string,
   f: string,
@@ -32,7 +32,7 @@ export async function invoke(
 }
 
 /** Registers the shared tests. `endpointOf` is called only after the server has started. */
-export function testServices(system: ContainerSystem, endpointOf: () => Endpoint): void {
+export function testServices(system: ServerDefinition, endpointOf: () => Endpoint): void {
   const ask = (service: string, f: string, value?: unknown, key?: unknown) =>
     invoke(system, endpointOf(), service, f, value, key);
 
