@@ -3,13 +3,14 @@
  *
  *     const { scenarioTest } = require('ftest/jest')
  */
-import type { CountingExpect } from './engine/test-runners/expectations.ts';
-import { intoSandbox, loadOutside } from './engine/test-runners/jest-sandbox.ts';
-import type { TestFunctions } from './engine/test-runners/test-functions.ts';
+
 import type { Scenario } from './harness/scenarios/scenario.ts';
 import type { ServerDefinition } from './harness/systems/server-definition.ts';
+import type { CountingExpect } from './test-runners/expectations.ts';
+import { intoSandbox, loadOutside } from './test-runners/jest-sandbox.ts';
+import type { TestFunctions } from './test-runners/test-functions.ts';
 
-export type { FaultTest, ScenarioTest } from './engine/test-runners/test-functions.ts';
+export type { FaultTest, ScenarioTest } from './test-runners/test-functions.ts';
 
 /** Jest answers this itself, even if `injectGlobals` is off. */
 const { expect, test } = require('@jest/globals') as {

@@ -4,9 +4,9 @@
  *     import { scenarioTest } from 'ftest/node-test'
  */
 import { test } from 'node:test';
-import { type TestFunctions, testFunctionsFor } from './engine/test-runners/test-functions.ts';
+import { type TestFunctions, testFunctionsFor } from './test-runners/test-functions.ts';
 
-export type { FaultTest, ScenarioTest } from './engine/test-runners/test-functions.ts';
+export type { FaultTest, ScenarioTest } from './test-runners/test-functions.ts';
 
 export const { faultTest, scenarioTest, racesTest }: TestFunctions = testFunctionsFor({
   register(name, timeoutMs, perform) {

@@ -13,8 +13,6 @@ import { casRegister } from './checkers/models/register.ts';
 import { type CheckHistoryOptions, type CheckTransactionsOptions, check } from './engine/check/check.ts';
 import type { TestedRun } from './engine/runs/perform.ts';
 import type { RunOptions } from './engine/runs/run.ts';
-import { withOwnExpectations } from './engine/test-runners/expectations.ts';
-import { type FaultTest, type ScenarioTest, testFunctionsFor } from './engine/test-runners/test-functions.ts';
 import type { Scenario } from './harness/scenarios/scenario.ts';
 import { History } from './history/history.ts';
 import type { Body } from './node-contract/message.ts';
@@ -22,9 +20,11 @@ import type { Description } from './node-contract/node.ts';
 import type { RacesOptions } from './races/command/races.ts';
 import { evidenceOf } from './reports/explain/verdict.ts';
 import { renderSummary } from './reports/terminal/terminal.ts';
+import { withOwnExpectations } from './test-runners/expectations.ts';
+import { type FaultTest, type ScenarioTest, testFunctionsFor } from './test-runners/test-functions.ts';
 
 export { casRegister, register } from './checkers/models/register.ts';
-export type { FaultTest, ScenarioTest } from './engine/test-runners/test-functions.ts';
+export type { FaultTest, ScenarioTest } from './test-runners/test-functions.ts';
 
 /** The options of `toBeValid` for a history, which are the same as for `check`. */
 export type HistoryOptions = CheckHistoryOptions | CheckTransactionsOptions;

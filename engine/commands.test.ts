@@ -6,7 +6,7 @@ import { temporaryFolder } from '../cli/testing/ftest.ts';
 import { errorWith } from '../dev/testing/error-with.ts';
 import { defineWorkload, explore, merge, replay, report, run, runMany, scorecard, shrink } from '../index.ts';
 import { targets } from '../targets/reference/index.ts';
-import { describeFailure } from './test-runners/fault-test.ts';
+import { describeFailure } from '../test-runners/fault-test.ts';
 
 const store = temporaryFolder();
 const target = { ...targets.get('raft'), name: 'my-raft' };

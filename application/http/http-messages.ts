@@ -1,8 +1,8 @@
 /** HTTP messages as plain data. A body has one character for each byte. */
 
 import { orUndefined } from '../../harness/support/or-undefined.ts';
-import { parseJson } from '../../races/serial/exact-json.ts';
 import type { Json } from '../../races/serial/outcome.ts';
+import { parseJson } from '../values/exact-json.ts';
 
 export interface HttpMessage {
   readonly headers: readonly (readonly [name: string, value: string])[];

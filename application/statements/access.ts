@@ -6,11 +6,11 @@ import type { DecodedRequest, TransactionState } from '../../harness/recording/d
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import { siteNamesOf } from '../../harness/recording/site-names.ts';
 import { cachedByText } from '../../harness/support/text-cache.ts';
-import { redisFootprintOf, redisSiteOf } from '../../races/model/redis-footprint.ts';
 import type { Footprint, Resources } from '../statements/footprint.ts';
 import { scanResources } from '../statements/scanned-footprint.ts';
 import { SqlFootprints } from '../statements/sql-footprint.ts';
 import { controlsOf, type TransactionEnd } from '../statements/transaction-control.ts';
+import { redisFootprintOf, redisSiteOf } from './redis-footprint.ts';
 
 export { resourcesOf } from '../statements/footprint.ts';
 

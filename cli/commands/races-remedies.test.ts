@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { renderRacesSummary } from '../../races/report/races-terminal.ts';
-import { sampleStoredSearch } from '../../reports/testing/sample-races.ts';
+import { sampleStoredSearch } from '../../races/report/testing/sample-races.ts';
 import { folderWith } from '../../targets/real/databases/testing/target.ts';
 import { remediesOfReplays, rethrowWithRemedies } from './races-remedies.ts';
 

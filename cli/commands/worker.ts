@@ -1,8 +1,8 @@
 import type { Options } from '../../engine/options/table.ts';
-import { work } from '../../engine/workers/queue-worker.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { onInterrupt } from '../terminal/interrupt.ts';
 import { printProgress } from '../terminal/output.ts';
+import { work } from './queue-worker.ts';
 
 export async function workerCommand(url: string, options: Options<'worker'>): Promise<ExitCode> {
   const { signal, release } = onInterrupt(() =>

@@ -54,7 +54,7 @@ const bundles = [
     'arbitraries/index.ts',
     'vitest.ts',
     'node-test.ts',
-    'engine/test-runners/outside-jest.ts',
+    'test-runners/outside-jest.ts',
   ],
   readdirSync(join(root, 'dev/bench'))
     .filter((name) => /^(?!.*\.test\.ts$).*\.ts$/.test(name))

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../cli/testing/ftest.ts';
 import { errorWith } from '../../dev/testing/error-with.ts';
-import { sampleFinding, samplePair } from '../../reports/testing/sample-races.ts';
+import { sampleFinding, samplePair } from '../report/testing/sample-races.ts';
 import { accepts, addAccepted, isAcceptedBy, readAccepted, staleEntries } from './accepted-file.ts';
 
 const path = join(temporaryFolder(), 'accepted.yml');

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { mentioning } from '../../dev/testing/error-with.ts';
-import { deposit, sampleFinding, samplePair, sampleSearch } from '../../reports/testing/sample-races.ts';
+import { deposit, sampleFinding, samplePair, sampleSearch } from '../report/testing/sample-races.ts';
 import { recheckSettings, verdictOfRecheck } from './recheck.ts';
 
 const verdictOf = (search, race = {}) =>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { sampleFinding as race, samplePair, sampleSearch } from '../../reports/testing/sample-races.ts';
+import { sampleFinding as race, samplePair, sampleSearch } from '../report/testing/sample-races.ts';
 import { recheckSettings, verdictOfRecheck } from './recheck.ts';
 
 const kept = { target: 'bank', options: {}, race };

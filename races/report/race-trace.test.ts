@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { sampleCause } from '../../reports/testing/sample-application.ts';
-import { read, sampleFinding, step } from '../../reports/testing/sample-races.ts';
 import { traceOf } from './race-trace.ts';
+import { read, sampleFinding, step } from './testing/sample-races.ts';
 
 const trace = (fields) => traceOf({ ...sampleFinding, ...fields }, {});
 

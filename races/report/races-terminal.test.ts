@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { sampleFinding, sampleStoredSearch } from '../../reports/testing/sample-races.ts';
 import { renderRacesJunit } from './races-junit.ts';
 import { renderRace, renderRaces } from './races-terminal.ts';
+import { sampleFinding, sampleStoredSearch } from './testing/sample-races.ts';
 
 const terminal = { colours: false, columns: 100 };
 const { results } = sampleStoredSearch();

@@ -1,8 +1,8 @@
 /** Puts changes into a form that does not depend on generated values, or on the order of fields. */
 
+import { parseJson } from '../../application/values/exact-json.ts';
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { includesRow } from './background-rows.ts';
-import { parseJson } from './exact-json.ts';
 import { type DataRules, matcherOf } from './generated-values.ts';
 import type { Change, Effects, Json, Row, RunContext } from './outcome.ts';
 import { withRecentResults } from './recent-results.ts';

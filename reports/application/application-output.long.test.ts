@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../cli/testing/ftest.ts';
 import { ftestHere } from '../../cli/testing/here.ts';
-import { describeFailure } from '../../engine/test-runners/fault-test.ts';
 import { defineScenario, defineTarget } from '../../index.ts';
+import { describeFailure } from '../../test-runners/fault-test.ts';
 import { protocolVocabulary } from '../testing/sample-application.ts';
 
 const cwd = temporaryFolder();

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { quoteLog } from '../../harness/results/log-tail.ts';
 import { renderRace } from '../../races/report/races-terminal.ts';
+import { sampleFinding } from '../../races/report/testing/sample-races.ts';
 import { renderHtml } from '../html/html.ts';
 import { ProgressTracker, progressLine } from '../terminal/progress.ts';
 import { describeSearch, describeSpeed } from '../terminal/search-progress.ts';
 import { renderSummary } from '../terminal/terminal.ts';
 import { protocolVocabulary, sampleApplication, sampleCause } from '../testing/sample-application.ts';
-import { sampleFinding } from '../testing/sample-races.ts';
 
 const terminal = { colours: false, columns: 100 };
 const { results, spec } = sampleApplication();

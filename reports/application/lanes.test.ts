@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { step } from '../../races/report/testing/sample-races.ts';
 import { laterSteps, sampleCause, sampleSteps } from '../testing/sample-application.ts';
-import { step } from '../testing/sample-races.ts';
 import { laneTraceOf } from './lanes.ts';
 import { transactionsIn } from './transactions.ts';
 

@@ -4,8 +4,8 @@ import type { ApplicationStep, Cause } from '../../harness/explanations/applicat
 import type { Results } from '../../harness/results/results.ts';
 import { defaultSpec } from '../../harness/spec/spec.ts';
 import { History } from '../../history/history.ts';
+import { deposit, read, step, write } from '../../races/report/testing/sample-races.ts';
 import type { ReportInput } from '../html/html.ts';
-import { deposit, read, step, write } from './sample-races.ts';
 
 /** The terms of protocols and histories, which mean nothing to the developer of an application. */
 export const protocolVocabulary =

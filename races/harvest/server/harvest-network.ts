@@ -6,7 +6,7 @@ import { identityPorts, mainPortOf, type ServerDefinition } from '../../../harne
 import { unreachedListenerOf } from '../../../runtime/sim/hosting/servers/port-hints.ts';
 import { kernelsOf } from '../../../runtime/sim/linux/kernel.ts';
 import type { Machine } from '../../../runtime/sim/machine/incarnation.ts';
-import { DatabaseEntrance, harvestedDatabasesOf } from '../../../runtime/sim/machine/network/database-entrances.ts';
+import { DatabaseEntrance, harvestedDatabasesOf } from '../../../runtime/sim/machine/network/entrances.ts';
 import { runAs } from '../../../runtime/sim/machine/running.ts';
 import type { World } from '../../../runtime/sim/machine/world.ts';
 import type { FailedStart, SuiteDatabase } from '../../model/harvest/suite-server.ts';

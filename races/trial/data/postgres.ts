@@ -4,7 +4,7 @@
  */
 
 import { connectPostgres } from '../../../application/sql/postgres-client.ts';
-import { parseJson } from '../../serial/exact-json.ts';
+import { parseJson } from '../../../application/values/exact-json.ts';
 import type { Change, Row } from '../../serial/outcome.ts';
 import { PostgresBarrier } from './postgres-barrier.ts';
 import {

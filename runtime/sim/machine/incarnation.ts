@@ -7,7 +7,7 @@ import { type Attachment, isInSubnet, type Subnet } from '../../pods/attachments
 import { NodeClock } from '../timed/clock.ts';
 import { clientLatency } from '../timed/latency.ts';
 import type { Failpoints } from './failpoints.ts';
-import type { DatabaseEntrance } from './network/database-entrances.ts';
+import type { DatabaseEntrance } from './network/entrances.ts';
 import type { World } from './world.ts';
 
 /** A slowed machine runs for a part of each such period, as under a CPU quota. */

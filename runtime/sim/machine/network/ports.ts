@@ -4,7 +4,7 @@ import { randomStream } from '../../../../harness/support/random.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import type { World } from '../world.ts';
 import type { Address } from './connection.ts';
-import { harvestedDatabasesOf } from './database-entrances.ts';
+import { harvestedDatabasesOf } from './entrances.ts';
 import { isLoopback, linksOf } from './links.ts';
 import { type Binding, isLoopbackAlias, type SharedLocalhost, sharedLocalhostOf } from './shared-localhost.ts';
 

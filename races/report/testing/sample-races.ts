@@ -1,9 +1,9 @@
 /** Fixed results of a search for races: two deposits, of which one is lost. */
 
-import type { ApplicationStep } from '../../harness/explanations/application-trace.ts';
-import { Gaps } from '../../races/model/gaps.ts';
-import type { RaceFinding, RacePair, RaceSearchResults } from '../../races/model/results.ts';
-import type { StoredSearch } from '../../races/report/stored-search.ts';
+import type { ApplicationStep } from '../../../harness/explanations/application-trace.ts';
+import { Gaps } from '../../model/gaps.ts';
+import type { RaceFinding, RacePair, RaceSearchResults } from '../../model/results.ts';
+import type { StoredSearch } from '../stored-search.ts';
 
 export const deposit = 'POST /accounts/:id/deposits';
 

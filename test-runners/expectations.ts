@@ -1,6 +1,6 @@
 /** Applies `expect.assertions` and `expect.hasAssertions` to each run of a scenario. Vitest and Jest apply them to the whole test. */
 
-import type { Scenario, ScenarioContext } from '../../harness/scenarios/scenario.ts';
+import type { Scenario, ScenarioContext } from '../harness/scenarios/scenario.ts';
 
 interface ExpectState {
   assertionCalls: number;

@@ -5,7 +5,7 @@ import { controlsOf } from '../../application/statements/transaction-control.ts'
 import type { RedisRequest } from '../../harness/recording/decoded-request.ts';
 import { siteNamesOf } from '../../harness/recording/site-names.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
-import { keyPatternOf } from './names.ts';
+import { keyPatternOf } from '../../races/model/names.ts';
 
 const withoutKey =
   /^(?:ping|info|select|client|hello|auth|config|command|script|quit|time|multi|exec|discard|unwatch|scan)$/;

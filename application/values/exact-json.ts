@@ -1,6 +1,6 @@
 /** Parses JSON without rounding its numbers. */
 
-import type { Json } from './outcome.ts';
+import type { Json } from '../../races/serial/outcome.ts';
 
 /** A double keeps 15 digits, unless the exponent is extreme. */
 const mayBeRounded = /[\d.]{16}|\d[eE][+-]?\d/;

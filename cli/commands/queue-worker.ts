@@ -1,6 +1,23 @@
 /** Takes blocks of work from a queue and runs them on this machine's threads. */
 import { once } from 'node:events';
 import { availableParallelism, hostname } from 'node:os';
+import { findConfig } from '../../engine/config/config.ts';
+import { RealRuns } from '../../engine/explore/real-runs.ts';
+import { startWorkers, type Workers } from '../../engine/explore/shrink-finding.ts';
+import type { Options } from '../../engine/options/table.ts';
+import {
+  type Block,
+  pack,
+  refusalOf,
+  type TaskName,
+  type Tasks,
+  type WorkerPaths,
+  withPaths,
+} from '../../engine/queue/block.ts';
+import { connectRedis, queueName } from '../../engine/queue/redis.ts';
+import { createRegistry } from '../../engine/registry.ts';
+import { type RunPool, startRunPool } from '../../engine/runs/run-pool.ts';
+import { version } from '../../engine/version.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
 import type { WorkerReply } from '../../harness/run/worker-pool.ts';
 import { withSecretsMasked } from '../../harness/secrets/secrets.ts';
@@ -8,15 +25,6 @@ import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { plural } from '../../history/display.ts';
 import { startTrialPool, TrialPools } from '../../races/command/trial-pools.ts';
 import type { BuiltSuite } from '../../suite/command/built-suite.ts';
-import { findConfig } from '../config/config.ts';
-import { RealRuns } from '../explore/real-runs.ts';
-import { startWorkers, type Workers } from '../explore/shrink-finding.ts';
-import type { Options } from '../options/table.ts';
-import { type Block, pack, refusalOf, type TaskName, type Tasks, type WorkerPaths, withPaths } from '../queue/block.ts';
-import { connectRedis, queueName } from '../queue/redis.ts';
-import { createRegistry } from '../registry.ts';
-import { type RunPool, startRunPool } from '../runs/run-pool.ts';
-import { version } from '../version.ts';
 
 /** A block is handed to another worker if its lock is not renewed within this time. */
 const lockMs = 10_000;

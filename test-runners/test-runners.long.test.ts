@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { mentioning } from '../../dev/testing/error-with.ts';
-import { folderWith } from '../../targets/real/databases/testing/target.ts';
+import { mentioning } from '../dev/testing/error-with.ts';
+import { folderWith } from '../targets/real/databases/testing/target.ts';
 
 const testsFor = (entry: string): string => `const assert = require('node:assert');
 const { defineTarget } = require('ftest');
@@ -60,7 +60,7 @@ test.each([
     'sandbox.cjs': sandbox,
   });
   mkdirSync(join(cwd, 'node_modules'));
-  symlinkSync(join(import.meta.dirname, '../..'), join(cwd, 'node_modules/ftest'));
+  symlinkSync(join(import.meta.dirname, '..'), join(cwd, 'node_modules/ftest'));
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8' });
   expect(stdout + stderr).toMatch(/[✔✓] waits/);
   expect(stdout + stderr).toEqual(

@@ -4,7 +4,7 @@
  */
 
 import { runInThisContext } from 'node:vm';
-import { builtFile } from '../built-file.ts';
+import { builtFile } from '../engine/built-file.ts';
 import type * as Outside from './outside-jest.ts';
 
 /** `runInThisContext` always means Node's main context. */
@@ -41,7 +41,7 @@ function shareGlobals({ isSimulating }: typeof Outside): void {
 }
 
 export function loadOutside(): typeof Outside {
-  const outside = requireInMain(builtFile('engine/test-runners/outside-jest.js')) as typeof Outside;
+  const outside = requireInMain(builtFile('test-runners/outside-jest.js')) as typeof Outside;
   if (mainGlobal.Object !== Object) shareGlobals(outside);
   return outside;
 }

@@ -1,8 +1,8 @@
 /** The parts of ftest that the code in Jest's sandbox uses. jest-sandbox.ts loads this file outside the sandbox. */
 
-import { running } from '../../runtime/sim/machine/running.ts';
+import { running } from '../runtime/sim/machine/running.ts';
 
-export { defineTarget } from '../config/define-server.ts';
+export { defineTarget } from '../engine/config/define-server.ts';
 export { withOwnExpectations } from './expectations.ts';
 export { testFunctionsFor } from './test-functions.ts';
 

@@ -1,12 +1,12 @@
 /** `faultTest`, `scenarioTest`, and `racesTest` for any test runner. */
 
-import { defineScenario } from '../../harness/parts/scenario-workload.ts';
-import type { Scenario } from '../../harness/scenarios/scenario.ts';
-import type { Body } from '../../node-contract/message.ts';
-import type { Description } from '../../node-contract/node.ts';
-import type { RacesOptions } from '../../races/command/races.ts';
-import { withDefaults } from '../options/table.ts';
-import type { RunOptions, RunSpec } from '../runs/run.ts';
+import { withDefaults } from '../engine/options/table.ts';
+import type { RunOptions, RunSpec } from '../engine/runs/run.ts';
+import { defineScenario } from '../harness/parts/scenario-workload.ts';
+import type { Scenario } from '../harness/scenarios/scenario.ts';
+import type { Body } from '../node-contract/message.ts';
+import type { Description } from '../node-contract/node.ts';
+import type { RacesOptions } from '../races/command/races.ts';
 import { describeFailure, describeRaces } from './fault-test.ts';
 
 /** The options of `faultTest`: those of `run`, and the number of runs. */
