@@ -1,7 +1,8 @@
-/** The registry of all targets, services, workloads, nemeses, and runtimes. */
+/** The registry of all targets, services, workloads, nemeses, runtimes, and drivers. */
 
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import type { Test } from '../harness/parts/test.ts';
 import { type CustomParts, withCustomParts } from '../harness/run/custom-parts.ts';
 import type { Announce } from '../harness/run/interfaces.ts';
 import type { Registry } from '../harness/run/resolved-test.ts';
@@ -10,6 +11,7 @@ import type { TestSpec } from '../harness/spec/spec.ts';
 import { indexTargets, type RegisteredSystem } from '../harness/systems/target-kind.ts';
 import { nemeses } from '../nemesis/index.ts';
 import { services } from '../node-contract/services/index.ts';
+import type { DrivenTest } from '../runtime/sim/hosting/servers/simulation-driver.ts';
 import { realSystems } from '../targets/real/index.ts';
 import { targets } from '../targets/reference/index.ts';
 import { workloads } from '../workloads/index.ts';
@@ -68,6 +70,15 @@ export function createRegistry({
     { ...builtIn, workloads: isProgram ? new Map([...maelstromWorkloads, ...others]) : workloads },
     custom,
   );
+}
+
+/** Gives a test the driver that its spec asks for, if any. */
+export async function withDriver(test: Test): Promise<Test> {
+  const { trial } = test.spec;
+  if (trial === undefined) return test;
+  const { TrialDriver } = await import('../races/driver.ts');
+  const driven: DrivenTest = { ...test, driver: new TrialDriver(trial, test) };
+  return driven;
 }
 
 const runtimesOf = (keep: boolean, isLocal: boolean): Registry['runtimes'] =>

@@ -3,7 +3,7 @@
 import type { ApplicationStep } from '../../harness/explanations/application-trace.ts';
 import { shortened } from '../../harness/recording/program-steps.ts';
 import { displayList, plural, truncate } from '../../history/display.ts';
-import { msOfTime } from '../../races/serial/times.ts';
+import { msOfTime } from '../values/times.ts';
 import { hasFailed, isCommit, ranked } from './statements.ts';
 import { shownCell } from './step-details.ts';
 

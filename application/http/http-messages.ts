@@ -1,7 +1,7 @@
 /** HTTP messages as plain data. A body has one character for each byte. */
 
 import { orUndefined } from '../../harness/support/or-undefined.ts';
-import type { Json } from '../../races/serial/outcome.ts';
+import type { Json } from '../values/exact-json.ts';
 import { parseJson } from '../values/exact-json.ts';
 
 export interface HttpMessage {
@@ -31,3 +31,18 @@ export const jsonOf = (body: string): Json | undefined => orUndefined(() => pars
 /** Whether a header may say who sends a request. A harvest's context has the forced user. */
 export const identifiesUser = (name: string): boolean =>
   /^(?:authorization|cookie|x-ftest-context)$|(?:auth|access|session)-token|api-?key|user(?:-id)?$/i.test(name);
+
+/** `error` is a server error, or the lack of a reply. */
+export type ReplyKind = 'ok' | 'refused' | 'error';
+
+export interface Reply {
+  readonly kind: ReplyKind;
+  /** Absent if there was no reply. */
+  readonly status?: number;
+  /** Absent unless the body is JSON. */
+  readonly body?: Json;
+  /** The header `Location`, without the application's own origin. */
+  readonly location?: string;
+  /** The number of words and fields, such as `error`, with which a page or a body may report a refusal. It only adds a hint. @internal */
+  readonly complaints?: number;
+}

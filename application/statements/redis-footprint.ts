@@ -5,7 +5,8 @@ import { controlsOf } from '../../application/statements/transaction-control.ts'
 import type { RedisRequest } from '../../harness/recording/decoded-request.ts';
 import { siteNamesOf } from '../../harness/recording/site-names.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
-import { keyPatternOf } from '../../races/model/names.ts';
+import { truncate } from '../../history/display.ts';
+import { isId, uuidPattern } from '../values/ids.ts';
 
 const withoutKey =
   /^(?:ping|info|select|client|hello|auth|config|command|script|quit|time|multi|exec|discard|unwatch|scan)$/;
@@ -15,6 +16,11 @@ const withOnlyKeys = /^(?:del|unlink|mget|exists|watch)$/;
 /** A script may use keys that it has not declared. */
 const script = /^(?:eval|fcall)/;
 const mixingKeysWithValues = /move|poplpush|store|^xread|^rename|^mset|^copy$|^bitop$|mpop$/;
+
+/** Since version 7, Sidekiq stores metrics for each minute, in keys that are named after the time. */
+export const sidekiqMetrics = /^j\|\d{6,8}\b|^(?:h\|)?[A-Z][\w:]*-\d\d?-\d\d?:\d\d?$/;
+
+const patternLengthMax = 120;
 
 export function redisFootprintOf(request: RedisRequest, database: string): Footprint {
   const command = request.command.toLowerCase();
@@ -35,4 +41,11 @@ export function redisSiteOf(text: string): string {
   const [name = '', key = ''] = maskSecrets(text).split(' ', 2);
   if (withoutKey.test(name.toLowerCase())) return name;
   return /^eval/i.test(name) ? siteNamesOf({ text })[0] : `${name} ${keyPatternOf(key)}`;
+}
+
+/** Returns a pattern such as `session:*`. */
+export function keyPatternOf(key: string): string {
+  if (sidekiqMetrics.test(key)) return 'j|*';
+  const parts = key.replace(new RegExp(uuidPattern, 'gi'), '*').split(/([:/.])/);
+  return truncate(parts.map((part) => (isId(part) ? '*' : part)).join(''), patternLengthMax);
 }

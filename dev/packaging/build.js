@@ -186,11 +186,11 @@ const without = (elsewhere) => ({
 
 /** Includes run-script.ts and all that a simulation may import, but no other command, runtime, or config file. */
 const onlyRun = without(
-  /^(cli\/commands\/|runtime\/(?!sim\/(?:timed|any-order|linux\/checkpoint)\/)|engine\/fleet\/|index\.ts)/,
+  /^(cli\/commands\/|runtime\/(?!sim\/(?:timed|any-order|linux\/checkpoint)\/)|engine\/queue\/|(?:races|suite)\/|index\.ts)/,
 );
 
 /** Includes all that the simulator's thread may import for a built-in server. */
-const onlySimulator = without(/^(runtime\/(?:real|compose)\/|engine\/spec\/image-finder|index\.ts)/);
+const onlySimulator = without(/^(runtime\/(?:real|compose)\/|engine\/inputs\/image-finder|races\/|index\.ts)/);
 
 /** Builds the `ftest` command as CommonJS too, because Node then starts without its loader of ES modules. */
 async function buildLauncher() {
@@ -257,7 +257,7 @@ async function buildCommonJsEntries() {
     banner: { js: `'use strict';\nconst engineUrl = require('node:url').pathToFileURL(__dirname + '/engine/').href;` },
   };
   await build({ ...common, entryPoints: ['jest.ts'], outfile: 'dist/jest.cjs' });
-  const contents = "module.exports = require('./engine/test-runners/jest-sandbox.ts').loadLibrary();";
+  const contents = "module.exports = require('./test-runners/jest-sandbox.ts').loadLibrary();";
   await build({ ...common, stdin: { contents, resolveDir: root }, outfile: 'dist/index.cjs' });
 }
 

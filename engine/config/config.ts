@@ -13,6 +13,7 @@ import { debugging } from '../../harness/run/step-limit.ts';
 import { setSecretNames } from '../../harness/secrets/credential-names.ts';
 import { clusterFileName, isClusterFile } from '../../harness/spec/cluster-file-name.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { isDriven } from '../../harness/spec/spec.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { unnamedStack } from '../../harness/systems/stack.ts';
 import { exampleHint } from '../example-hint.ts';
@@ -78,7 +79,7 @@ export async function cachedRegistryOf(spec: TestSpec): Promise<Registry> {
   const versions = [spec, ...upgradedSpecsOf(spec)]
     .map(specOptions)
     .map((each) => [each.image, each.dockerfile, each.targetOption, each.programDir]);
-  const target = [spec.config, spec.target, spec.runtime, spec.nodes, spec.trial !== undefined];
+  const target = [spec.config, spec.target, spec.runtime, spec.nodes, isDriven(spec)];
   const key = JSON.stringify([target, versions, compose, service, profile, imageArchive]);
   return getOrInsert(registries, key, () => withInputs(parts, spec, 'inherited'));
 }

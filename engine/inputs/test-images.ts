@@ -1,9 +1,11 @@
 /** Gives a test's target the unpacked images that the simulator runs. */
+
 import { specOptions } from '../../harness/options/spec-options.ts';
 import { upgradedSpecsOf } from '../../harness/parts/versions.ts';
 import type { Announce } from '../../harness/run/interfaces.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { isDriven } from '../../harness/spec/spec.ts';
 import {
   imageKeyOf,
   simulatedImageOf,
@@ -26,7 +28,7 @@ const toStderr: Announce = (text) => void process.stderr.write(text);
 /** Finds something unless it is inherited. Only then is Docker's client loaded. */
 type Lookup = <Value>(name: unknown, find: (finder: ImageFinder) => Promise<Value>) => Promise<Value>;
 
-/** Returns the same registry if the test needs no images. `races` needs those of a stack in any runtime, to find its databases. */
+/** Returns the same registry if the test needs no images. A driven run needs those of a stack in any runtime, to find its databases. */
 export async function withImages(
   registry: Registry,
   spec: TestSpec,
@@ -34,7 +36,7 @@ export async function withImages(
   announce = toStderr,
 ): Promise<Registry> {
   const system = registry.targets.get(spec.target);
-  if (system?.kind !== 'server' || !(spec.runtime === 'sim' || (system.stack && spec.trial))) return registry;
+  if (system?.kind !== 'server' || !(spec.runtime === 'sim' || (system.stack && isDriven(spec)))) return registry;
   const { imageArchive: archives = [] } = specOptions(spec);
   const lookUp: Lookup = (name, find) =>
     sharedInput([name, archives], freshness, async () => {
@@ -55,7 +57,7 @@ async function withImagesOfStack(system: StackSystem, spec: TestSpec, lookUp: Lo
   const images = await lookUp([system.stack?.compose, system.stack?.profile], (finder) =>
     finder.imagesOfStack(system.resolved),
   );
-  return withStandIns(withStackImages(system, images, spec.trial !== undefined));
+  return withStandIns(withStackImages(system, images, isDriven(spec)));
 }
 
 async function withImagesOfPlans(system: ServerDefinition, spec: TestSpec, lookUp: Lookup): Promise<ServerDefinition> {

@@ -13,8 +13,8 @@ import type { WorkerReply } from '../../harness/run/worker-pool.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { BuiltSuite } from '../../suite/command/built-suite.ts';
-import { type QueuedTest, refusalOfTest } from '../../suite/command/queued-tests.ts';
-import type { TestOutcome } from '../../suite/model/test-run.ts';
+import { refusalOfTest } from '../../suite/command/queued-tests.ts';
+import type { QueuedTest, TestOutcome } from '../../suite/model/test-run.ts';
 import { optionsOf } from '../options/table.ts';
 import { build, version } from '../version.ts';
 

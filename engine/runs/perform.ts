@@ -21,10 +21,12 @@ import { registerCredentials } from '../../harness/secrets/known-credentials.ts'
 import { maskOfRun, maskOutput } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { isDriven } from '../../harness/spec/spec.ts';
 import { testsServers } from '../../harness/systems/target-kind.ts';
 import { withClusterFacts } from '../../reports/cluster/cluster-facts.ts';
 import { withHeadline } from '../../reports/explain/headline.ts';
 import { withCpuWatch } from '../../runtime/real/real-time/cpu-watch.ts';
+import { withDriver } from '../registry.ts';
 import { withWatchdog } from '../simulator/step-watchdog.ts';
 
 /** The result of `run`: the results, the history, and the complete spec. */
@@ -52,8 +54,7 @@ export async function perform(
   const isStateMachine = registry.targets.get(spec.target)?.kind === 'state-machine';
   const isWatched = spec.config !== undefined && isStateMachine && capabilitiesOf(spec.runtime).inProcess;
   const run = await performUnwatched(spec, registry, journal, signal, isWatched ? watchedRuntime : undefined);
-  // `races` repeats its findings itself.
-  if (spec.trial !== undefined) return run;
+  if (isDriven(spec)) return run;
   const { valid, code } = run.results;
   if (code === undefined || (valid !== false && spec.seed % repeatOneIn !== 0) || signal?.aborted) return run;
   const rerun = await performUnwatched(spec, registry, valid === false ? violationJournal : unrecorded, signal);
@@ -87,7 +88,7 @@ export async function performUnwatched(
 ): Promise<TestedRun> {
   const runtime = await registry.runtimes.get(spec.runtime)?.(journal.announce);
   if (runtime === undefined) throw new Error(`the registry has no runtime ${spec.runtime}`);
-  const test = resolveTest(spec, registry);
+  const test = await withDriver(resolveTest(spec, registry));
   try {
     const measured = capabilitiesOf(spec.runtime).virtualTime ? runtime : withCpuWatch(runtime);
     const logs = testsServers(test.system, spec) ? new LogBuffer() : undefined;

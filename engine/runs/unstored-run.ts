@@ -5,6 +5,7 @@ import { undigested } from '../../harness/run/memory-journal.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
 import { packError, unpackError } from '../../harness/run/worker-pool.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { isDriven } from '../../harness/spec/spec.ts';
 import { cachedRegistryOf } from '../config/config.ts';
 import { perform } from './perform.ts';
 
@@ -15,7 +16,7 @@ export async function runUnstored(spec: TestSpec, registry?: Registry, signal?: 
     // Only the report needs node changes, and there are many.
     return { ...results, nodeChanges: [] };
   } catch (error) {
-    if (spec.trial !== undefined) throw error;
+    if (isDriven(spec)) throw error;
     const packed = packError(error);
     throw unpackError({ ...packed, message: `seed ${spec.seed}: ${packed.message}` });
   }

@@ -13,6 +13,7 @@ import { stepLimitS } from '../../harness/run/step-limit.ts';
 import { unpackError, workerLimits } from '../../harness/run/worker-pool.ts';
 import { maskSecrets, registerSecret } from '../../harness/secrets/secrets.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { isDriven } from '../../harness/spec/spec.ts';
 import { currentImageFolder } from '../../runtime/sim/linux/checkpoint/image-folder.ts';
 import { builtFile } from '../built-file.ts';
 import { sharedInputs } from '../inputs/shared-inputs.ts';
@@ -39,8 +40,8 @@ const busy = new Map<Simulator, string>();
 /** Whether the spec has only built-in parts and installed programs, for which the cached script has all the code. */
 function usesScript(spec: TestSpec): boolean {
   const { compose, image, dockerfile, upgradeTo } = specOptions(spec);
-  const others = [spec.config, spec.program, spec.trial, compose, image, dockerfile, upgradeTo];
-  return others.every((each) => each === undefined) && process.env.FTEST_DEBUG !== '1';
+  const others = [spec.config, spec.program, compose, image, dockerfile, upgradeTo];
+  return !isDriven(spec) && others.every((each) => each === undefined) && process.env.FTEST_DEBUG !== '1';
 }
 
 /**

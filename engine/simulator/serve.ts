@@ -11,6 +11,7 @@ import { executePrograms } from '../../runtime/sim/hosting/execute.ts';
 import { functionTrackerOf } from '../../runtime/sim/linux/functions/function-tracker.ts';
 import { CodeCoverage } from '../../runtime/sim/nodejs/code-coverage.ts';
 import { cachedRegistryOf, publicModule } from '../config/config.ts';
+import { withDriver } from '../registry.ts';
 import { currentThreadId } from './hang-watch.ts';
 import { type Entry, progressSlots, type Reply, type Request, type WorkerSettings } from './messages.ts';
 
@@ -44,7 +45,7 @@ async function execute({
   start,
 }: Exclude<Request, string>): Promise<Execution> {
   const { signal } = interruption;
-  const test = resolveTest(spec, await cachedRegistryOf(spec));
+  const test = await withDriver(resolveTest(spec, await cachedRegistryOf(spec)));
   const journal: Journal = {
     record: (op) => void entries.push({ op }),
     log: (...log) => void entries.push({ log }),

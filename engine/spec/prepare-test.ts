@@ -5,7 +5,7 @@ import { basename } from 'node:path';
 import { readAudit } from '../../application/sql/audit-file.ts';
 import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { withDefaultOptions } from '../../harness/options/spec-options.ts';
-import { type Test } from '../../harness/parts/test.ts';
+import type { Test } from '../../harness/parts/test.ts';
 import { withVersion } from '../../harness/parts/versions.ts';
 import type { CustomParts } from '../../harness/run/custom-parts.ts';
 import { type Registry, resolveTest } from '../../harness/run/resolved-test.ts';
@@ -18,7 +18,6 @@ import {
   type ScheduleSpec,
   type TestSpec,
 } from '../../harness/spec/spec.ts';
-import { allDescriptors, anyTitleOf } from '../../harness/systems/databases.ts';
 import { runsOnlyNode, runsScript } from '../../harness/systems/node-command.ts';
 import { checkProgramDir } from '../../harness/systems/program-dir.ts';
 import { defaultNodeCountOf } from '../../harness/systems/server-definition.ts';
@@ -26,7 +25,6 @@ import { recordedVariables, unnamedStack } from '../../harness/systems/stack.ts'
 import { type RegisteredSystem, type TestedSystem, withKind } from '../../harness/systems/target-kind.ts';
 import { firstPlan, runtimesFor } from '../../harness/systems/validate-target.ts';
 import { nemeses } from '../../nemesis/index.ts';
-import type { RequestSource } from '../../races/model/request-source.ts';
 import { workloads } from '../../workloads/index.ts';
 import { findConfigFor, type LoadedConfig } from '../config/config.ts';
 import { withStack } from '../inputs/stack-target.ts';
@@ -84,6 +82,14 @@ export interface PreparedTest<Command extends TestCommand> extends Subject {
   readonly seeds: RequestedSeeds;
 }
 
+/** The demands of a search whose runs have a driver. Such a search has no load, and calls the front of an application. */
+export interface DrivenSearch {
+  /** Throws a SpecError if the search cannot test the target. */
+  checkTarget(system: RegisteredSystem | undefined): void;
+  /** Returns the spec with the input of its driver. */
+  withDriverInput(spec: TestSpec): TestSpec;
+}
+
 /**
  * Validates the input before anything is started or stored. Throws a SpecError or a BadInput.
  *
@@ -95,6 +101,7 @@ export async function prepareTest<Command extends TestCommand>(
   input: object,
   overrides: Partial<SpecOptions> = {},
   definitions: Parts = {},
+  driven?: DrivenSearch,
 ): Promise<PreparedTest<Command>> {
   const {
     target,
@@ -129,10 +136,10 @@ export async function prepareTest<Command extends TestCommand>(
   const fromText = readTextOptions(texts ?? {}, bin === undefined && isCustomWorkload(parts.workload));
   const { startTime: stored = storedStartTime, ...ofFile }: GivenOptions<'test'> = file?.options ?? {};
   const given = withCommandWorkload({ ...ofFile, ...fromText.known, ...fields } as GivenOptions<'test'>);
-  const loadDefaults = command === 'races' && withDefaults('test', {});
+  const loadDefaults = driven && withDefaults('test', {});
   const options = { ...loadDefaults, ...withDefaults(variant as 'test', given), ...overrides } as SpecOptions;
   // The `forMs` of a search limits that search, not a range of seeds.
-  const seeds = requestedSeeds(command === 'explore' || command === 'races' ? { seed: options.seed } : options);
+  const seeds = requestedSeeds(command === 'explore' || driven ? { seed: options.seed } : options);
 
   const stack = options.compose === undefined ? undefined : unnamedStack;
   const namedTarget = explicitTarget ?? (bin === undefined ? (file?.target ?? stack) : basename(bin));
@@ -150,7 +157,7 @@ export async function prepareTest<Command extends TestCommand>(
   const needsConfig = loadsDefaultConfig || options.config !== undefined || !isBuiltIn(targetName, options, byValue);
   const config =
     cluster ?? (bin === undefined && needsConfig ? await findConfigFor(targetName, options.config) : undefined);
-  const callsFront = command === 'races' || options.test !== undefined;
+  const callsFront = driven !== undefined || options.test !== undefined;
   const registry = await withStack(
     createRegistry({
       keep: options.keep === true,
@@ -175,7 +182,7 @@ export async function prepareTest<Command extends TestCommand>(
     { ...options, ...clients, ...simulated, ...(service && { service: [service].flat() }) },
   );
   // Only its images reveal the databases of a stack.
-  if (command === 'races' && !(system?.kind === 'server' && system.stack)) checkHasData(system);
+  if (!(system?.kind === 'server' && system.stack)) driven?.checkTarget(system);
   checkHosting(created, config, byValue);
   checkOptionsApply(created, system, options, (field) => field in fromText.known && !(field in fields));
 
@@ -186,25 +193,25 @@ export async function prepareTest<Command extends TestCommand>(
     created.nemesis.length > 0 &&
     (paced ?? options.nemesisIntervalMs === undefined);
   const { target: _, ...others } =
-    given.timeLimitMs === undefined ? withScenarioDefaults(created, command, registry, options) : created;
+    given.timeLimitMs === undefined ? withScenarioDefaults(created, command, registry, options, driven) : created;
   const withoutSchedule: TestSpec = {
     target: created.target,
     ...(usesConfig(created, config) ? { config: config!.path } : {}),
     ...others,
     ...(nodeNames === undefined ? {} : { nodeNames }),
     ...(isPaced && { paced: true }),
-    ...(command === 'races' && { trial: { source: sourceOf(others.workload), testSeed: seeds.first } }),
     // Only custom parts can read an option that ftest does not know.
     options: { ...recordedVariables(system), ...others.options, ...(isCustom ? fromText.unknown : {}) },
     ...(typeof schedule === 'object' ? { schedule } : {}),
   };
-  const spec = file?.addTo(withoutSchedule) ?? withoutSchedule;
+  const scheduled = file?.addTo(withoutSchedule) ?? withoutSchedule;
+  const spec = driven?.withDriverInput(scheduled) ?? scheduled;
   const test = resolveTest(spec, registry);
   checkProgramDir(test.system, test.spec);
   readAudit(test.spec);
   for (const to of test.versions ?? []) checkProgramDir(test.system, withVersion(test, to).spec);
   const completed = await withImages(registry, test.spec, 'fresh', options.quiet ? () => {} : undefined);
-  if (command === 'races') checkHasData(completed.targets.get(spec.target));
+  driven?.checkTarget(completed.targets.get(spec.target));
   const undated = completed === registry ? test : resolveTest(spec, completed);
   const start = await chooseStart(undated, { given: given.startTime, stored, usesProject: isCustom });
   if (start.notice !== undefined && !options.quiet) noteOnce(start.notice);
@@ -227,20 +234,6 @@ function noteOnce(notice: string): void {
   shownNotices.add(notice);
 }
 
-function checkHasData(system: RegisteredSystem | undefined): void {
-  if (system?.kind === 'server' && Object.keys({ ...system.databases, ...system.standIns }).length > 0) return;
-  const problem =
-    system?.kind === 'server' && system.stack
-      ? `no service of the stack runs a single server of ${anyTitleOf(allDescriptors)}`
-      : `the target ${system?.name} has no field databases`;
-  throw SpecError.unsupported(
-    `races compares the data of an application, but ${problem}: add one, or use explore. races cannot test an application that supports only SQLite`,
-  );
-}
-
-const sourceOf = (workload: string): RequestSource =>
-  workload === commandWorkload ? { kind: 'command' } : { kind: 'scenario', name: workload };
-
 function withCommandWorkload(given: GivenOptions<'test'>): GivenOptions<'test'> {
   if (given.test === '') throw SpecError.missingValue('--test needs a command');
   return given.test === undefined ? given : { ...given, workload: given.workload ?? commandWorkload };
@@ -252,9 +245,10 @@ function withScenarioDefaults(
   command: TestCommand,
   { targets, workloads }: Registry,
   { workload, nemesisIntervalMs }: SpecOptions,
+  driven: DrivenSearch | undefined,
 ): TestSpec {
   const isScenario = (name: string): boolean =>
-    workloads.get(name)?.scenario !== undefined || (name === commandWorkload && command !== 'races');
+    workloads.get(name)?.scenario !== undefined || (name === commandWorkload && !driven);
   const extended = withDefaultOptions(spec, { faultsUntil: command === 'explore' ? 'eventually' : 'auto' });
   if (!isScenario(spec.workload)) {
     const isRotating = command === 'explore' && workload === undefined;

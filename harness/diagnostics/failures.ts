@@ -68,15 +68,12 @@ export class DefinitionThrew extends Error {
 /** A program in the simulator never became ready. */
 export class ProgramNotStarted extends Error {
   override readonly name = 'ProgramNotStarted';
-}
+  /** The facts from which the search of a driven run may find a remedy. */
+  readonly start: FailedStart | undefined;
 
-/** A node of a harvest never became ready. */
-export class HarvestNotStarted extends ProgramNotStarted {
-  readonly start: FailedStart;
-
-  constructor(message: string, start: FailedStart) {
-    super(message);
-    this.start = start;
+  constructor(message: string, options?: ErrorOptions & { readonly start?: FailedStart }) {
+    super(message, options);
+    this.start = options?.start;
   }
 }
 

@@ -27,7 +27,7 @@ import { resolveSelectors } from '../schedule/fault-selectors.ts';
 import { readInjected } from '../schedule/fault-syntax.ts';
 import { capabilitiesOf } from '../spec/capabilities.ts';
 import { type FaultName, isFaultOp } from '../spec/fault.ts';
-import { nodeIdsOf, scenarioService, type TestSpec } from '../spec/spec.ts';
+import { isDriven, nodeIdsOf, scenarioService, type TestSpec } from '../spec/spec.ts';
 import type { Workload } from './test-parts.ts';
 
 /**
@@ -203,8 +203,8 @@ function nextStep(spec: TestSpec, injected: readonly FaultName[], error: string 
     }
     return sequence(
       until((later) => !needsHeal(later), pending),
-      // A trial of `races` leaves a copy down to save its restart.
-      spec.trial === undefined ? undoAll(inversesOf(injected), nodeIdsOf(spec)) : nothing,
+      // A driver may leave a copy down to save its restart.
+      isDriven(spec) ? nothing : undoAll(inversesOf(injected), nodeIdsOf(spec)),
       step === 'heal' ? nextStep(spec, []) : nothing,
     );
   };

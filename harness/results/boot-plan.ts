@@ -14,7 +14,7 @@ export interface RunCost {
   readonly nativeStarts: Readonly<Record<string, number>>;
   /** The corresponding estimate for each node with a Node.js program, from the number of files that it had loaded. */
   readonly nodejsStarts: Readonly<Record<string, number>>;
-  /** The size of the files that those programs had loaded. Present only for the recordings of `races`. */
+  /** The size of the files that those programs had loaded. Present only if the run's driver asks for it. */
   readonly sourceBytes?: number;
   /** The work of all native programs in the whole run. */
   readonly nativeTotal: number;
@@ -50,18 +50,6 @@ export function bootPlanOf(cost: RunCost | undefined): BootPlan | undefined {
   const bootSupervised = sumOf(cost.nodejsStarts) >= nodejsStartMin;
   if (!bootSupervised && sumOf(cost.nativeStarts) < nativeStartMin) return undefined;
   return { ...(bootSupervised && { bootSupervised }), bootPrepare: cost.hasFixedPrepare };
-}
-
-/**
- * A trial without a checkpoint also repeats the test's earlier requests, and its confirmations can get source lines from stack tags. The supervisor
- * therefore pays much sooner. The size of the code counts too, because a bundle is a single file.
- */
-const trialNodejsMin = { start: 6000, sourceBytes: 4 * 2 ** 20 };
-
-/** Whether the trials of `races` run their Node.js programs under the supervisor, given the cost of the first. */
-export function supervisesTrials(cost: RunCost | undefined): boolean {
-  const { nodejsStarts = {}, sourceBytes = 0 } = cost ?? {};
-  return sumOf(nodejsStarts) >= trialNodejsMin.start || sourceBytes >= trialNodejsMin.sourceBytes;
 }
 
 /** Whether the test leaves it to ftest to share boots. */

@@ -34,7 +34,7 @@ import { registerEnvironment } from '../secrets/secrets.ts';
 import { checkUnmasked, registerSecretsOf } from '../secrets/spec-secrets.ts';
 import { capabilitiesOf } from '../spec/capabilities.ts';
 import { triggerWithBothNames, withBothNames } from '../spec/former-names.ts';
-import { nodeIdsOf, type RuntimeName, type TestSpec } from '../spec/spec.ts';
+import { isDriven, nodeIdsOf, type RuntimeName, type TestSpec } from '../spec/spec.ts';
 import { checkDisposable } from '../systems/external-cluster.ts';
 import { programSystem } from '../systems/program-system.ts';
 import { rolesOf, withNodeNames } from '../systems/roles.ts';
@@ -127,7 +127,7 @@ export function resolveTest(input: TestSpec, registry: Registry): Test {
     system,
     service,
     ...(workload.scenario && { scenario: workload.scenario }),
-    ...(spec.trial === undefined && { templateWarnings: templateWarnings(system, workload) }),
+    ...(!isDriven(spec) && { templateWarnings: templateWarnings(system, workload) }),
     ...(workload.keepsToNode && { keepsToNode: true }),
     ...(holds.length === 0 ? {} : { holds }),
     ...(parts.greeting === undefined ? {} : { greeting: parts.greeting }),
@@ -172,7 +172,7 @@ function triggersOf(system: TestedSystem, spec: TestSpec, names: readonly string
 
 /** The runtime runs a test command in place of its scenario. Faults wait for the command as they wait for `prepare`. */
 function workloadOf(spec: TestSpec, { workloads }: Registry): Workload {
-  const isCommand = spec.workload === commandWorkload && (specOptions(spec).test ?? spec.trial) !== undefined;
+  const isCommand = spec.workload === commandWorkload && (specOptions(spec).test !== undefined || isDriven(spec));
   return isCommand
     ? defineScenario(commandWorkload, ({ prepare }) => prepare(() => {}))
     : lookUp('workload', spec.workload, workloads);

@@ -5,7 +5,8 @@ import { balanceOf, budgetOf, firstFlagSet, specOptions } from '../options/spec-
 import type { Nemesis, Workload } from '../parts/test-parts.ts';
 import { commandWorkload } from '../scenarios/scenario.ts';
 import { capabilitiesOf, runtimesHosting } from '../spec/capabilities.ts';
-import { type RuntimeName, type TestSpec } from '../spec/spec.ts';
+import type { RuntimeName, TestSpec } from '../spec/spec.ts';
+import { isDriven } from '../spec/spec.ts';
 import { checkHaproxy } from '../systems/haproxy.ts';
 import { namedImage } from '../systems/server-definition.ts';
 import { checkStack, testCommands } from '../systems/stack.ts';
@@ -197,7 +198,7 @@ export function checkNumbers(spec: TestSpec): void {
     checkRange('rate', spec.rate, 0.0005, 1_000_000, 'ops per second');
   }
   checkRange('time limit', spec.timeLimitMs, 1, 86_400_000, 'ms');
-  if (spec.trial === undefined) checkRange('op timeout', spec.opTimeoutMs, 1, 3_600_000, 'ms');
+  if (!isDriven(spec)) checkRange('op timeout', spec.opTimeoutMs, 1, 3_600_000, 'ms');
   checkRange('nemesis interval', spec.nemesisIntervalMs, 1, 3_600_000, 'ms');
 }
 

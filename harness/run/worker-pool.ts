@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import { getEnvironmentData, parentPort, setEnvironmentData, Worker } from 'node:worker_threads';
 import { BadInput, type BadInputCode, SpecError } from '../diagnostics/bad-input.ts';
-import { failureClasses, HarvestNotStarted, ProgramHung, WorkerEnded } from '../diagnostics/failures.ts';
+import { failureClasses, ProgramHung, ProgramNotStarted, WorkerEnded } from '../diagnostics/failures.ts';
 import { SupervisorNeeded } from '../diagnostics/supervisor-needed.ts';
 import { maskSecrets } from '../secrets/secrets.ts';
 
@@ -17,8 +17,8 @@ export interface PackedError {
   readonly need?: string;
   /** Present for some `ProgramHung`. */
   readonly yieldAt?: readonly string[];
-  /** Present for a `HarvestNotStarted`. */
-  readonly start?: HarvestNotStarted['start'];
+  /** Present for some `ProgramNotStarted`. */
+  readonly start?: ProgramNotStarted['start'];
 }
 
 export type WorkerReply<Answer> = { readonly answer: Answer } | { readonly error: PackedError };
@@ -31,13 +31,13 @@ export function packError(error: unknown): PackedError {
     code,
     ...(error instanceof SupervisorNeeded && { need: maskSecrets(error.need) }),
     ...(error instanceof ProgramHung && error.yieldAt && { yieldAt: error.yieldAt }),
-    ...(error instanceof HarvestNotStarted && { start: error.start }),
+    ...(error instanceof ProgramNotStarted && error.start && { start: error.start }),
   };
 }
 
 /** Bad input and the failures of a run keep their class. Any other error keeps only its name. */
 export function unpackError({ name, message, code, need, yieldAt, start }: PackedError): Error {
-  if (start !== undefined) return new HarvestNotStarted(message, start);
+  if (start !== undefined) return new ProgramNotStarted(message, { start });
   if (need !== undefined) return new SupervisorNeeded(message, need);
   if (yieldAt !== undefined) return new ProgramHung(message, yieldAt);
   if (name === 'SpecError' || name === 'BadInput') {

@@ -115,7 +115,7 @@ export interface ScenarioActivity {
   readonly eventuallyNs: number | undefined;
   /** Its doubtful uses of the context, one sentence each. */
   readonly warnings: readonly string[];
-  /** Present if the run was a trial of `races` that came to its end. @internal */
+  /** The report of the run's driver, if that came to its end. @internal */
   readonly trial?: TrialReport | undefined;
 }
 

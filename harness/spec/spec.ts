@@ -106,7 +106,7 @@ export interface TestSpec {
   readonly bug: string | null;
   /** Faults at fixed times, in addition to those of the nemeses. */
   readonly schedule?: ScheduleSpec;
-  /** Present if the run is part of a search for races. @internal */
+  /** The input of the run's driver, if it has one. @internal */
   readonly trial?: Trial;
   /** Present if the run tests the explanation of a failure. @internal */
   readonly intervention?: Intervention;
@@ -135,6 +135,9 @@ export function defaultSpec(target: string, workload: string, seed: number, node
     options: {},
   };
 }
+
+/** Whether a `RunDriver` chooses the steps of the run. Its search also explains and repeats what it finds. */
+export const isDriven = (spec: TestSpec): boolean => spec.trial !== undefined;
 
 export const hasFaults = ({ nemesis, schedule }: TestSpec): boolean => nemesis.length > 0 || schedule !== undefined;
 

@@ -47,7 +47,7 @@ const simulationFlags = {
   /** The code of Node.js programs is evaluated again in each run. */
   programs: { ...defaults, 'interrupt-budget': 2_000_000 },
   /** Hundreds of short runs make a thousand functions warm but none hot, and each leaves garbage in a small old generation. */
-  trials: { 'interrupt-budget': 50_000, 'max-inlined-bytecode-size-cumulative': 0, 'heap-growing-percent': 300 },
+  drivenRuns: { 'interrupt-budget': 50_000, 'max-inlined-bytecode-size-cumulative': 0, 'heap-growing-percent': 300 },
 } satisfies Record<string, Flags>;
 
 /** The flags that `optimizeFor` has changed. */

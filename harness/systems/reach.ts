@@ -69,3 +69,9 @@ export function reachAmong(
     );
   };
 }
+
+/** An address at which a server listens. */
+export interface BoundAddress {
+  readonly address: string;
+  readonly port: number;
+}

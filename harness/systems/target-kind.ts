@@ -4,6 +4,7 @@ import type { NodeSystem } from '../../node-contract/system.ts';
 import type { TargetKind } from '../spec/capabilities.ts';
 import { type Defined, targetWithBothNames } from '../spec/former-names.ts';
 import type { TestSpec } from '../spec/spec.ts';
+import { isDriven } from '../spec/spec.ts';
 import type { ExternalCluster } from './external-cluster.ts';
 import type { ProgramSystem } from './program-system.ts';
 import type { AnySystem, ServerDefinition } from './server-definition.ts';
@@ -35,7 +36,7 @@ export const indexTargets = (systems: Iterable<AnySystem>): ReadonlyMap<string, 
 
 /** Whether a test runs a workload on servers, as opposed to an application with a scenario or databases. */
 export const testsServers = (system: TestedSystem | undefined, spec: TestSpec): boolean =>
-  system?.kind === 'server' && system.databases === undefined && !spec.isScenario && spec.trial === undefined;
+  system?.kind === 'server' && system.databases === undefined && !spec.isScenario && !isDriven(spec);
 
 /** Like `testsServers`, but there must be several. */
 export const testsCluster = (system: TestedSystem | undefined, spec: TestSpec): boolean =>

@@ -2,7 +2,7 @@
 
 import { imageDigestsIn } from '../../engine/inputs/test-images.ts';
 import type { Session } from '../../engine/progress.ts';
-import { type PreparedTest, prepareTest } from '../../engine/spec/prepare-test.ts';
+import type { PreparedTest } from '../../engine/spec/prepare-test.ts';
 import { startAfter } from '../../engine/spec/start-time/start-time.ts';
 import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { withOptions } from '../../harness/options/spec-options.ts';
@@ -17,6 +17,7 @@ import type { TestSelection } from '../model/harvest/harvest.ts';
 import type { RaceResults } from '../model/verdict.ts';
 import type { RacedTest } from '../search/trials.ts';
 import { withRecording } from './har-source.ts';
+import { prepareTrial } from './prepare-trial.ts';
 
 type Prepared = PreparedTest<'races'>;
 
@@ -95,7 +96,7 @@ export async function prepareRaces(
 ): Promise<PreparedRaces> {
   const { workload, test: command, har, harvest, runtime = 'sim' } = input;
   const prepare = async (source: SourceOptions): Promise<Prepared> =>
-    checked(await prepareTest('races', { ...input, runtime, ...noSources, ...source }));
+    checked(await prepareTrial({ ...input, runtime, ...noSources, ...source }));
   const recorded = har === undefined ? undefined : withRecording(await prepare({ har }));
   const named = [
     ...(workload === undefined || workload === commandWorkload ? [] : [await prepare({ workload })]),

@@ -7,7 +7,7 @@ import type { GivenOptions, LibraryOptions } from '../../engine/options/table.ts
 import { type Controls, type Session, splitControls } from '../../engine/progress.ts';
 import { perform } from '../../engine/runs/perform.ts';
 import { checkWritable } from '../../engine/runs/writable.ts';
-import { type PreparedTest, prepareTest } from '../../engine/spec/prepare-test.ts';
+import type { PreparedTest } from '../../engine/spec/prepare-test.ts';
 import { version } from '../../engine/version.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { RuntimeFailed, TargetFailed } from '../../harness/diagnostics/failures.ts';
@@ -23,6 +23,7 @@ import { runTestCommand } from '../../runtime/user-tests/test-process.ts';
 import { clientRolesOf, type TestUrls, variablesOf } from '../../runtime/user-tests/test-urls.ts';
 import { formatHar } from '../model/har/write-har.ts';
 import { harBytesMax } from '../trial/sources/har-file.ts';
+import { prepareTrial } from './prepare-trial.ts';
 import { racedTestOf, runsAsProcesses } from './raced-tests.ts';
 import { RecordingProxy } from './recording-proxy.ts';
 
@@ -76,9 +77,9 @@ const aborted = (signal: AbortSignal): Promise<undefined> =>
 /** The usual message for a target that needs the simulator suggests `--runtime`, which `record` does not have. */
 async function prepareProcesses(input: object): Promise<PreparedTest<'races'>> {
   try {
-    return await prepareTest('races', { ...input, runtime: 'process' });
+    return await prepareTrial({ ...input, runtime: 'process' });
   } catch (error) {
-    const simulated = await prepareTest('races', { ...input, runtime: 'sim' }).catch(() => undefined);
+    const simulated = await prepareTrial({ ...input, runtime: 'sim' }).catch(() => undefined);
     if (simulated === undefined || runsAsProcesses(simulated)) throw error;
     const { name, standIns = {} } = simulated.test.system as ServerDefinition;
     const obstacle =

@@ -3,7 +3,7 @@
 import type { Session } from '../../engine/progress.ts';
 import { restartAfter } from '../../engine/simulator/restarts.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { failureClasses, HarvestNotStarted } from '../../harness/diagnostics/failures.ts';
+import { failureClasses, ProgramNotStarted } from '../../harness/diagnostics/failures.ts';
 import { SupervisorNeeded } from '../../harness/diagnostics/supervisor-needed.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
@@ -50,7 +50,7 @@ function failureOf(attempt: Attempt): FailedAttempt | undefined {
     return { attempt, text, symptom: text.split('\n')[0]!, hasStarted: true };
   }
   if (!isExplained(error)) return undefined;
-  const start = error instanceof HarvestNotStarted ? error.start : undefined;
+  const start = error instanceof ProgramNotStarted ? error.start : undefined;
   return { attempt, text: error.message, symptom: symptomOf(error), hasStarted: false, start };
 }
 

@@ -2,25 +2,15 @@
 
 import { dirname, relative, resolve } from 'node:path';
 import { SupervisorNeeded } from '../../harness/diagnostics/supervisor-needed.ts';
-
-export interface GeneratedFile {
-  /** An absolute path. */
-  readonly path: string;
-  readonly mode: number;
-  readonly bytes: Buffer;
-}
+import type { ModuleCheck } from '../../runtime/sim/machine/incarnation.ts';
 
 /** The limits for a simulated server, whose every run copies the files. */
 export const servedFilesMax = { count: 2000, mebibytes: 16 };
 
-/**
- * Throws a SupervisorNeeded if a module is a generated file, because the simulator for Node.js loads only real ones.
- *
- * @param realFile The file to which `id` resolves on the real disk, if any.
- */
+/** Throws a SupervisorNeeded if a module is a generated file, because the simulator for Node.js loads only real ones. */
 export function refuseGeneratedModule(
   paths: ReadonlySet<string>,
-  { id, from, realFile }: { readonly id: string; readonly from: string; readonly realFile?: string | undefined },
+  { id, from, realFile }: Parameters<ModuleCheck>[0],
 ): void {
   if (paths.size === 0 || (realFile !== undefined && !paths.has(realFile))) return;
   const name = id.replace(/^file:\/\//, '');

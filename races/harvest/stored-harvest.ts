@@ -10,8 +10,8 @@ import { getOrInsert } from '../../checkers/group-by.ts';
 import { cacheFolder } from '../../harness/support/cache-folder.ts';
 import type { PreparedData } from '../../harness/systems/databases.ts';
 import { type TreeEntry, writeTree } from '../../runtime/disk/file-tree.ts';
+import type { GeneratedFile } from '../../runtime/servers/initial-data.ts';
 import type { DataCopy, Harvest, RequestContext } from '../model/harvest/harvest.ts';
-import type { GeneratedFile } from './generated-files.ts';
 
 /** A further harvest stays as long as a search may still be reading it. */
 const kept = { harvests: 4, inUseMs: 12 * 3_600_000 };

@@ -1,36 +1,17 @@
-/** Names for requests and Redis keys that stay the same between runs. */
+/** Names for requests and jobs that stay the same between runs. */
 
 import { graphqlOperationOf } from '../../application/http/graphql.ts';
 import type { HttpRequest } from '../../application/http/http-messages.ts';
+import { isId } from '../../application/values/ids.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import { truncate } from '../../history/display.ts';
-import { uuidPattern } from '../serial/generated-values.ts';
 import { actionsOf } from './actions.ts';
 import { decoded } from './fields.ts';
 import { forms } from './forms.ts';
-import { redisQueues } from './queues/redis-queues.ts';
 import type { RacePair } from './results.ts';
 
 const nameLengthMax = 120;
 const actionsMax = 3;
-
-/** A name with a digit, such as `v1`, `oauth2`, or `2fa`. */
-const numberedName = /^(?:v\d+(?:\.\d+)?|\d\.\d|[a-z_-]+\d[a-z_-]*|\d[a-z]{2})$/;
-
-function isId(part: string): boolean {
-  if (/\d/.test(part)) return !numberedName.test(part);
-  return part.length >= 12 && part.replace(/[^A-Z]/g, '').length > part.length / 4 && !/^[A-Z]+_[A-Z_]+$/.test(part);
-}
-
-const timedKeys = redisQueues.flatMap((queue) => queue.timedKeys ?? []);
-
-/** Returns a pattern such as `session:*`. */
-export function keyPatternOf(key: string): string {
-  const timed = timedKeys.find(({ keys }) => keys.test(key));
-  if (timed !== undefined) return timed.pattern;
-  const parts = key.replace(new RegExp(uuidPattern, 'gi'), '*').split(/([:/.])/);
-  return truncate(parts.map((part) => (isId(part) ? '*' : part)).join(''), nameLengthMax);
-}
 
 const segmentsOf = ({ path }: HttpRequest): readonly string[] => path.replace(/\?.*/s, '').split('/');
 

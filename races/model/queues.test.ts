@@ -1,9 +1,8 @@
 import { beforeAll, expect, test } from 'vitest';
 import { loadSqlParser } from '../../application/sql/sql-parser.ts';
-import { redisFootprintOf } from '../../application/statements/redis-footprint.ts';
+import { keyPatternOf, redisFootprintOf } from '../../application/statements/redis-footprint.ts';
 import { SqlFootprints } from '../../application/statements/sql-footprint.ts';
 import { matcherOf } from '../serial/generated-values.ts';
-import { keyPatternOf } from './names.ts';
 import { losesJobOnKill, QueueRecognizer, queuePlacesOf } from './queues.ts';
 
 beforeAll(loadSqlParser);

@@ -4,10 +4,10 @@
  */
 
 import type { Footprint } from '../../application/statements/footprint.ts';
+import { keyPatternOf } from '../../application/statements/redis-footprint.ts';
 import { groupBy } from '../../checkers/group-by.ts';
 import type { DecodedRequest } from '../../harness/recording/decoded-request.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
-import { keyPatternOf } from './names.ts';
 import type { Installation, QueueUse } from './queues/installation.ts';
 import { redisQueues } from './queues/redis-queues.ts';
 import { keyPatternsOf, RedisRecognizer } from './queues/redis-recognizer.ts';

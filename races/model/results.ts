@@ -1,7 +1,8 @@
 /** The results of a search for races. Credentials are masked in all of their text, but nothing is escaped. */
 
+import type { Reply } from '../../application/http/http-messages.ts';
 import type { ApplicationStep, Cause } from '../../harness/explanations/application-trace.ts';
-import type { RaceKind, Reply, TableDifference } from '../serial/outcome.ts';
+import type { RaceKind, TableDifference } from '../serial/outcome.ts';
 import type { GapCode, RaceGap } from './gaps.ts';
 import type { FailedReplay } from './harvest/failed-replay.ts';
 import type { TestSelection } from './harvest/harvest.ts';

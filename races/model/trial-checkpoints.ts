@@ -1,6 +1,8 @@
 /**
- * The points of a trial at which it can continue from a checkpoint, apart from the one before the test. Two trials share a
- * checkpoint if their points up to it are the same. A trial makes a checkpoint at its last point, starting from the latest that has one.
+ * A trial resumes from a checkpoint, so that it need not boot the application and repeat the test's earlier requests. The first
+ * checkpoint is before the test. This file lists the later points at which a trial may have one, in the order in which it passes them.
+ *
+ * A trial resumes from the latest of its points that already has a checkpoint, and makes a new one at its last point.
  */
 
 import { isWarm, warmPosition } from './harvest/case-positions.ts';

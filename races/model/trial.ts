@@ -4,12 +4,12 @@
  * never stored or shown.
  */
 
-import type { HttpRequest, HttpResponse } from '../../application/http/http-messages.ts';
+import type { HttpRequest, HttpResponse, Reply } from '../../application/http/http-messages.ts';
 import type { Access, Protocol } from '../../application/statements/access.ts';
 import type { ApplicationStep } from '../../harness/explanations/application-trace.ts';
 import type { ColumnUse } from '../serial/allowances/claims.ts';
 import type { DataRules } from '../serial/generated-values.ts';
-import type { Change, Outcome, Reply, RunContext } from '../serial/outcome.ts';
+import type { Change, Outcome, RunContext } from '../serial/outcome.ts';
 import type { RaceGap } from './gaps.ts';
 import type { ReplayEvidence } from './harvest/failed-replay.ts';
 import type { Derivation, ReadingRequest } from './harvest/harvest.ts';

@@ -7,11 +7,11 @@ import {
   headerOf,
   jsonOf,
 } from '../../application/http/http-messages.ts';
+import { keyPatternOf } from '../../application/statements/redis-footprint.ts';
+import type { Json } from '../../application/values/exact-json.ts';
 import { getOrInsert } from '../../checkers/group-by.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
-import type { Json } from '../serial/outcome.ts';
 import { decoded, type Field } from './fields.ts';
-import { keyPatternOf } from './names.ts';
 import { inputsOf, linksOf, otherFieldsOf } from './page-values.ts';
 
 /** A shorter value could appear in a request by chance. */

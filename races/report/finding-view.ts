@@ -1,5 +1,7 @@
 /** The pane of one finding in the report of a search for races. */
 
+import type { Reply } from '../../application/http/http-messages.ts';
+import type { Json } from '../../application/values/exact-json.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { displayText, plural, truncate } from '../../history/display.ts';
 import { causeView, withCodeSpans } from '../../reports/application/cause-view.ts';
@@ -9,7 +11,7 @@ import { scrollable, table } from '../../reports/html/page.ts';
 import { facts } from '../../reports/html/shell.ts';
 import { forms } from '../model/forms.ts';
 import type { ReportedRace } from '../model/verdict.ts';
-import type { Json, Reply, Row, RowDifference, TableDifference } from '../serial/outcome.ts';
+import type { Row, RowDifference, TableDifference } from '../serial/outcome.ts';
 import type { Confirmation } from './confirmation.ts';
 import { describeRequests } from './races-text.ts';
 

@@ -1,7 +1,8 @@
 /** Decides which trials of a test share a boot, and builds their specs. */
 
 import { withOptions } from '../../harness/options/spec-options.ts';
-import { supervisesTrials } from '../../harness/results/boot-plan.ts';
+import type { RunCost } from '../../harness/results/boot-plan.ts';
+import { sumOf } from '../../harness/results/boot-plan.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
@@ -104,4 +105,16 @@ export class Boots {
       this.confirmsHarvestInOther || (this.otherLoadsStackTags && (this.isSupervised || !this.#hasPlainNodejs));
     return boot === 'confirming' && hasStackTags && hasLinesInOther ? 'other' : boot;
   }
+}
+
+/**
+ * A trial without a checkpoint also repeats the test's earlier requests, and its confirmations can get source lines from stack tags. The supervisor
+ * therefore pays much sooner. The size of the code counts too, because a bundle is a single file.
+ */
+const trialNodejsMin = { start: 6000, sourceBytes: 4 * 2 ** 20 };
+
+/** Whether trials run their Node.js programs under the supervisor, given the cost of the first. */
+function supervisesTrials(cost: RunCost | undefined): boolean {
+  const { nodejsStarts = {}, sourceBytes = 0 } = cost ?? {};
+  return sumOf(nodejsStarts) >= trialNodejsMin.start || sourceBytes >= trialNodejsMin.sourceBytes;
 }

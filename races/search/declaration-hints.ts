@@ -1,11 +1,11 @@
 /** The notes that name a declaration with which a finding would pass. They never change a verdict. */
 
+import type { Reply } from '../../application/http/http-messages.ts';
 import type { JobFault } from '../model/jobs.ts';
 import type { RaceFinding } from '../model/results.ts';
 import { allowances } from '../serial/allowances/allowances.ts';
 import type { UsualReplies } from '../serial/allowances/hidden-refusals.ts';
 import type { Anomaly } from '../serial/compare.ts';
-import type { Reply } from '../serial/outcome.ts';
 import { differingCallsOf } from './differing-calls.ts';
 import { interruptedJobOf } from './jobs/job-checks.ts';
 import type { Run } from './trials.ts';

@@ -1,9 +1,10 @@
 /** Describes the differences in one table in one line. */
 
+import type { Json } from '../../application/values/exact-json.ts';
 import { withCredentialsMasked } from '../../harness/secrets/secrets.ts';
 import { displayList, plural, truncate } from '../../history/display.ts';
 import { parsed } from '../serial/facts.ts';
-import type { Json, Row, RowDifference, TableDifference } from '../serial/outcome.ts';
+import type { Row, RowDifference, TableDifference } from '../serial/outcome.ts';
 
 const shown = { columnsMax: 3, valueLengthMax: 40 };
 

@@ -1,6 +1,6 @@
 /** Names the outside calls in which two runs differ. Their place is only the service, which may take both messages and payments. */
 
-import { keyPatternOf } from '../model/names.ts';
+import { keyPatternOf } from '../../application/statements/redis-footprint.ts';
 import type { Anomaly } from '../serial/compare.ts';
 import type { Effects } from '../serial/outcome.ts';
 

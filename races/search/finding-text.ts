@@ -3,14 +3,15 @@
 import { sentencesOfCause } from '../../application/causes/cause-draft.ts';
 import { shownStep } from '../../application/causes/step-details.ts';
 import { CredentialFinder } from '../../application/credentials/credential-finder.ts';
+import type { Reply } from '../../application/http/http-messages.ts';
+import { keyPatternOf } from '../../application/statements/redis-footprint.ts';
 import { secrecyOf } from '../../harness/secrets/credential-names.ts';
 import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
 import { couldBeSecret, maskCredentials, secretMask, withCredentialsMasked } from '../../harness/secrets/secrets.ts';
 import { truncate } from '../../history/display.ts';
 import { forms } from '../model/forms.ts';
-import { keyPatternOf } from '../model/names.ts';
 import type { LaterFailure, RaceFinding } from '../model/results.ts';
-import { type Reply, type Row, replyTable, type TableDifference } from '../serial/outcome.ts';
+import { type Row, replyTable, type TableDifference } from '../serial/outcome.ts';
 import type { Suspect } from './comparison.ts';
 import { describeTable } from './difference-text.ts';
 import { headlineOf } from './headline.ts';

@@ -1,9 +1,10 @@
 /** Recognizes the credentials that an application issues in fields with plain names, such as `sha1` or `value`. */
 
+import type { Reply } from '../../application/http/http-messages.ts';
+import { uuidPattern } from '../../application/values/ids.ts';
 import { isCredentialName } from '../../harness/secrets/credential-names.ts';
 import { valuesOfBody } from '../model/values.ts';
-import { isWords, uuidPattern } from '../serial/generated-values.ts';
-import type { Reply } from '../serial/outcome.ts';
+import { isWords } from '../serial/generated-values.ts';
 import type { TestRequest } from './test-requests.ts';
 
 const issuingRequest = /token|keys?\b|secret|session|log_?in|sign[-_]?in|auth(?!ors?\b)/i;

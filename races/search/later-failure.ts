@@ -1,8 +1,8 @@
 /** Looks for a request that fails after a race, although it does not after any serial order. */
 
+import type { Reply } from '../../application/http/http-messages.ts';
 import type { LaterFailure } from '../model/results.ts';
 import type { Probe, ProbeResult } from '../model/trial.ts';
-import type { Reply } from '../serial/outcome.ts';
 import type { NamedProbe } from './probes.ts';
 
 /** Runs one order and then the probes. Resolves with their results, or with none if the run did not go as planned. */

@@ -1,10 +1,11 @@
 /** Checks that an experiment has not changed what its requests do. */
 
 import { overlaps, resourcesOf } from '../../application/statements/access.ts';
+import type { Json } from '../../application/values/exact-json.ts';
 import { mayBeginJob } from '../model/jobs.ts';
 import type { Background, Statement } from '../model/trial.ts';
 import { isWords } from '../serial/generated-values.ts';
-import type { Change, Json } from '../serial/outcome.ts';
+import type { Change } from '../serial/outcome.ts';
 import type { TestRequest } from './test-requests.ts';
 import type { Run } from './trials.ts';
 

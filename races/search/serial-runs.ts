@@ -1,5 +1,6 @@
 /** Runs the experiments of two requests. Each serial order is run once, and only when a comparison needs it. */
 
+import type { Reply } from '../../application/http/http-messages.ts';
 import { overlaps, resourcesOf, withoutWritesTo } from '../../application/statements/access.ts';
 import { getOrInsert } from '../../checkers/group-by.ts';
 import { displayList } from '../../history/display.ts';
@@ -10,7 +11,7 @@ import { includesRow } from '../serial/background-rows.ts';
 import { withReplies } from '../serial/compare.ts';
 import { differencesOf } from '../serial/differences.ts';
 import { type DataRules, ignoring, matcherOf } from '../serial/generated-values.ts';
-import { type Outcome, placesOf, type Reply } from '../serial/outcome.ts';
+import { type Outcome, placesOf } from '../serial/outcome.ts';
 import { noteBlindSpots } from './blind-spots.ts';
 import type { Course } from './equivalent-orders.ts';
 import { rulesFor } from './jobs/bookkeeping.ts';

@@ -1,10 +1,11 @@
 /** Puts changes into a form that does not depend on generated values, or on the order of fields. */
 
+import type { Json } from '../../application/values/exact-json.ts';
 import { parseJson } from '../../application/values/exact-json.ts';
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { includesRow } from './background-rows.ts';
 import { type DataRules, matcherOf } from './generated-values.ts';
-import type { Change, Effects, Json, Row, RunContext } from './outcome.ts';
+import type { Change, Effects, Row, RunContext } from './outcome.ts';
 import { withRecentResults } from './recent-results.ts';
 import { type Template, templateOf, withoutGenerated } from './templates.ts';
 import { groupsOf } from './times.ts';

@@ -71,8 +71,6 @@ export interface IdColumn {
  */
 export const sequenceRange = { start: 730_000_000, perSequence: 10_000, sequences: 1000 };
 
-export const uuidPattern = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/i;
-
 /** Whether a text may be the name of a state, such as `pending` or `PaymentSettled`. */
 export function isWords(text: string): boolean {
   const words = text.split(/[ _.-]+|(?<=[a-z])(?=[A-Z])/).filter(Boolean);

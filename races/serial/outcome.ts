@@ -1,6 +1,7 @@
 /** The outcome of one execution of some requests, and the differences between two outcomes. */
 
-export type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };
+import type { Reply } from '../../application/http/http-messages.ts';
+import type { Json } from '../../application/values/exact-json.ts';
 
 export type Row = Readonly<Record<string, Json>>;
 
@@ -27,21 +28,6 @@ interface SentCall {
   readonly host: string;
   /** The start of the response's headers and body. */
   readonly response: string;
-}
-
-/** `error` is a server error, or the lack of a reply. */
-export type ReplyKind = 'ok' | 'refused' | 'error';
-
-export interface Reply {
-  readonly kind: ReplyKind;
-  /** Absent if there was no reply. */
-  readonly status?: number;
-  /** Absent unless the body is JSON. */
-  readonly body?: Json;
-  /** The header `Location`, without the application's own origin. */
-  readonly location?: string;
-  /** The number of words and fields, such as `error`, with which a page or a body may report a refusal. It only adds a hint. @internal */
-  readonly complaints?: number;
 }
 
 /** The facts about a run that its times and its ids depend on. */

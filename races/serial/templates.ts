@@ -1,9 +1,11 @@
 /** Replaces the generated parts of a value. Its form only proposes such parts, and the rules decide from the evidence. */
 
+import { uuidPattern } from '../../application/values/ids.ts';
+import { msOfTime, timePattern } from '../../application/values/times.ts';
 import { timedSignatures } from './allowances/libraries.ts';
-import { type DataRules, type GeneratedValues, isWords, uuidPattern } from './generated-values.ts';
+import { type DataRules, type GeneratedValues, isWords } from './generated-values.ts';
 import type { RunContext } from './outcome.ts';
-import { msOfTime, type Offset, offsetOf, timePattern } from './times.ts';
+import { type Offset, offsetOf } from './times.ts';
 
 /** A value without its generated parts. */
 export interface Template {

@@ -4,11 +4,12 @@ import { stripVTControlCharacters } from 'node:util';
 import type { HttpResponse } from '../../application/http/http-messages.ts';
 import { maskCredentials, maskOfRun } from '../../harness/secrets/secrets.ts';
 import { displayText, truncate } from '../../history/display.ts';
+import type { ServerOutput } from '../../runtime/servers/run-driver.ts';
 import { decompressed } from '../../runtime/user-tests/application.ts';
 import { errorIn, quoteReply, quoteServer, type ReplayEvidence } from '../model/harvest/failed-replay.ts';
 import type { HarvestedRequest } from '../model/harvest/harvest.ts';
 import type { RequestOrigin } from '../model/trial.ts';
-import type { ServerOutput, TrialSetting } from './setting.ts';
+import type { TrialSetting } from './setting.ts';
 
 /** The start of a long traceback is needed to find its error, but only its end is stored. */
 const limits = { searchedLines: 2000, storedLines: 200, lineLength: 1000 };

@@ -82,14 +82,14 @@ function programsOf(plan: NodePlan): readonly string[] {
 }
 
 /** Returns undefined unless the plan starts a server that has all of its data, unlike a replica or a shard. */
-export function databaseOfPlan(plan: NodePlan, isRaceSearch: boolean): ServiceDatabase | undefined {
+export function databaseOfPlan(plan: NodePlan, isDisposable: boolean): ServiceDatabase | undefined {
   const programs = programsOf(plan);
   const descriptor = allDescriptors.find(({ container }) => container.programs.some((name) => programs.includes(name)));
   if (descriptor === undefined) return undefined;
   const given = describe(plan, plan.environment ?? {});
   const found = descriptor.container.recognize(given);
   if (found === undefined) return undefined;
-  const { kind, port, environment = {}, raceArguments = [] } = found;
+  const { kind, port, environment = {}, disposableArguments = [] } = found;
   const server = describe(plan, { ...plan.environment, ...environment });
   const isDirect = descriptor.container.programs.includes(programs[0]!);
   return {
@@ -97,6 +97,6 @@ export function databaseOfPlan(plan: NodePlan, isRaceSearch: boolean): ServiceDa
     port: Number(port) || descriptor.port,
     urlAt: (address) => descriptor.container.urlOf(server, address),
     environment,
-    arguments: isDirect ? [...(found.arguments ?? []), ...(isRaceSearch ? raceArguments : [])] : [],
+    arguments: isDirect ? [...(found.arguments ?? []), ...(isDisposable ? disposableArguments : [])] : [],
   };
 }

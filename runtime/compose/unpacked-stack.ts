@@ -11,11 +11,11 @@ type Plans = ReadonlyMap<string, NodePlan>;
 const escaped = (text: string): string => text.replaceAll('$', () => '$$');
 
 /** A service that clients call is the system under test, rather than its database. */
-function databasesOf({ containers }: Stack, plans: Plans, isRaceSearch: boolean): ReadonlyMap<string, ServiceDatabase> {
+function databasesOf({ containers }: Stack, plans: Plans, isDisposable: boolean): ReadonlyMap<string, ServiceDatabase> {
   const candidates = containers.filter(({ id, name, isNode, isCalled }) => isNode && !isCalled && id === name);
   return new Map(
     candidates.flatMap(({ id }) => {
-      const database = databaseOfPlan(plans.get(id)!, isRaceSearch);
+      const database = databaseOfPlan(plans.get(id)!, isDisposable);
       return database === undefined ? [] : [[id, database]];
     }),
   );
@@ -58,11 +58,11 @@ function withCachedStart(plan: NodePlan, stack: Stack, container: StackContainer
     : { ...plan, container: { ...plan.container!, hostName, firstStartPort: database.port } };
 }
 
-export function withStackImages(system: StackSystem, images: StackImages, isRaceSearch: boolean): StackSystem {
+export function withStackImages(system: StackSystem, images: StackImages, isDisposable: boolean): StackSystem {
   const exposed = new Map(Object.entries(images).map(([name, { config }]) => [name, config.ports]));
   const declared = withImagePorts(system.resolved, exposed);
   const declaredPlans = plansOfStack(declared, images);
-  const databases = databasesOf(declared, declaredPlans, isRaceSearch);
+  const databases = databasesOf(declared, declaredPlans, isDisposable);
   const containers = declared.containers.map((each) => {
     const database = databases.get(each.id);
     return database === undefined ? each : withAccess(each, database, declaredPlans.get(each.id)!);

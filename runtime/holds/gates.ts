@@ -4,7 +4,7 @@
  * Until the first hold, a gate forwards every piece at once and unchanged. From then on, it reports each request and waits
  * for a decision. Gates do no matching, because only one place can decide which of two proxies saw the next match.
  *
- * Fault model: a request waits, and so does everything behind it on its connection. `races` can also make a response wait. Bytes are never
+ * Fault model: a request waits, and so does everything behind it on its connection. A driver can also make a response wait. Bytes are never
  * reordered, and are lost only together with their connection.
  */
 import { scenarioSender } from '../../harness/scenarios/hold.ts';
@@ -33,15 +33,18 @@ export type GateEvent =
 /** `hold-response` passes the request, and needs a second decision for the response. `drop` discards either, and resets the connection. */
 export type Decision = 'pass' | 'drop' | 'hold-response';
 
-export interface GateOptions {
-  /** Whether to report `answered`, which requires decoding all traffic. Such gates watch from the start. */
-  readonly reportsAnswers: boolean;
-  /** Whether the HTTP requests of ftest's own process can be held, if the runtime sees them. */
-  readonly isScenario?: boolean;
+export interface GateReports {
   /** Whether the queries of ftest's own process are reported too, if the runtime sees them. */
   readonly reportsOwnQueries?: boolean;
   /** Whether to fill `responseDigests`. */
   readonly digestsResponses?: boolean;
+}
+
+export interface GateOptions extends GateReports {
+  /** Whether to report `answered`, which requires decoding all traffic. Such gates watch from the start. */
+  readonly reportsAnswers: boolean;
+  /** Whether the HTTP requests of ftest's own process can be held, if the runtime sees them. */
+  readonly isScenario?: boolean;
   report(event: GateEvent): void;
 }
 

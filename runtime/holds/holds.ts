@@ -5,7 +5,7 @@ import type { Test } from '../../harness/parts/test.ts';
 import { scenarioSender } from '../../harness/scenarios/hold.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import type { Decision, GateControl, GatedRequest, GateEvent, GateOptions } from './gates.ts';
+import type { Decision, GateControl, GatedRequest, GateEvent, GateOptions, GateReports } from './gates.ts';
 import { describeRequest } from './matcher.ts';
 import { type HoldOwner, type HoldPlan, RequestHold } from './request-hold.ts';
 
@@ -51,13 +51,15 @@ export class Holds implements HoldOwner {
   }
 
   /** Must be called before the nodes start, because a gate has to see its connection from the first byte. */
-  async install(installGates: (options: GateOptions) => Promise<GateControl>): Promise<void> {
+  async install(
+    installGates: (options: GateOptions) => Promise<GateControl>,
+    reports: GateReports = {},
+  ): Promise<void> {
     const { holds = [], scenario } = this.#test;
     this.#gates = await installGates({
       reportsAnswers: holds.some(({ until }) => until !== undefined),
       isScenario: scenario !== undefined,
-      reportsOwnQueries: this.spec.trial !== undefined,
-      digestsResponses: this.spec.trial?.experiment?.script.type === 'serial',
+      ...reports,
       report: (event) => queueMicrotask(() => this.#handle(event)),
     });
     // If the scenario does not await `hold`, its request could overtake the message to a remote gate.

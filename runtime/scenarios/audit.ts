@@ -54,7 +54,7 @@ const fastPolls = 200;
 class Audit {
   /** When the run ended. */
   endedMs = Number.POSITIVE_INFINITY;
-  /** Waits while a trial skips time, in which polls would only cost real time. */
+  /** Waits while a driver skips time, in which polls would only cost real time. */
   untilThawed?: ((node: string) => Promise<void> | undefined) | undefined;
   readonly #file: AuditFile;
   readonly #database: SqlAddress;

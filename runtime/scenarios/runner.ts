@@ -6,15 +6,11 @@ import { locationOf } from '../../harness/diagnostics/error-location.ts';
 import type { Test } from '../../harness/parts/test.ts';
 import type { ScenarioCounts } from '../../harness/results/activity.ts';
 import type { Completion } from '../../harness/run/interfaces.ts';
-import {
-  type Scenario,
-  type ScenarioActivity,
-  type ScenarioContext,
-  type ScenarioStep,
-} from '../../harness/scenarios/scenario.ts';
+import type { Scenario, ScenarioActivity, ScenarioContext, ScenarioStep } from '../../harness/scenarios/scenario.ts';
 import { readInjected } from '../../harness/schedule/fault-syntax.ts';
 import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
 import type { FaultName } from '../../harness/spec/fault.ts';
+import { isDriven } from '../../harness/spec/spec.ts';
 import { observedStream, randomStream } from '../../harness/support/random.ts';
 import { recoveryMsOf } from '../../harness/systems/server-definition.ts';
 import { plural } from '../../history/display.ts';
@@ -106,8 +102,8 @@ export class ScenarioRunner {
       () => !this.#hasEnded && options.scope.isCurrent(),
       options.signal,
     );
-    // A trial collects its own.
-    if (options.test.spec.trial === undefined) this.#requests.collect(this.#credentials);
+    // A driver collects its own.
+    if (!isDriven(options.test.spec)) this.#requests.collect(this.#credentials);
     // A run that ends in an error reports no activity.
     options.signal.addEventListener('abort', () => registerCredentials(this.#credentials.values), { once: true });
     this.#requests.onRequest = () => {

@@ -42,9 +42,9 @@ export interface ScenarioScope {
   announce?(message: string): void;
   /** Returns a sentence for each outside host that a program has looked up in vain. */
   hints?(): readonly string[];
-  /** Called at each checkpoint of a trial. */
+  /** Called at each checkpoint of a driver. */
   checkpoint?(): void;
-  /** Makes supervised programs add their calling frames to their statements, if the trial has `loadsStackTags`. */
+  /** Makes supervised programs add their calling frames to their statements, if a driver has given them the code for that. */
   beginStackTags?(): void;
   /** Records the steps of programs until the returned function is called. */
   beginTrace?(): () => readonly ProgramStep[];

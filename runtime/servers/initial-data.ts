@@ -22,7 +22,6 @@ import {
 } from '../../harness/systems/server-definition.ts';
 import { tlsFilesBeside } from '../../harness/systems/tls.ts';
 import { displayText } from '../../history/display.ts';
-import type { GeneratedFile } from '../../races/harvest/generated-files.ts';
 import type { Sandbox } from '../pods/sandbox.ts';
 import { withTimeout } from '../with-timeout.ts';
 import { CommandOutput } from './command-output.ts';
@@ -278,4 +277,11 @@ async function save(entry: string, data: unknown): Promise<void> {
   const entries = await Promise.all(paths.map(async (path) => ({ path, time: (await stat(path)).mtimeMs })));
   for (const { path } of entries.sort((a, b) => b.time - a.time).slice(cachedArchivesMax))
     await rm(path, { force: true });
+}
+
+export interface GeneratedFile {
+  /** An absolute path. */
+  readonly path: string;
+  readonly mode: number;
+  readonly bytes: Buffer;
 }

@@ -27,7 +27,6 @@ import {
   type Endpoint,
   identityPorts,
   type Member,
-  mainPortOf,
   type NodePlan,
   type Placement,
   type PlanInput,
@@ -40,10 +39,6 @@ import { hostOfNode } from '../../harness/systems/stand-ins.ts';
 import { tlsFilesBeside, usesTls } from '../../harness/systems/tls.ts';
 import { checkPlan } from '../../harness/systems/validate-target.ts';
 import type { Op } from '../../history/op.ts';
-import { replacedSchemaOf, replayPlanOf } from '../../races/harvest/server/replay-plan.ts';
-import type { HarvestSource } from '../../races/model/request-source.ts';
-import type { TrialReport } from '../../races/model/trial.ts';
-import { runTrial } from '../../races/trial/run-trial.ts';
 import type { NamedNode } from '../cluster/addresses.ts';
 import { machineNs } from '../cluster/observer.ts';
 import { settledOf } from '../cluster/settle.ts';
@@ -70,6 +65,7 @@ import { checkEpisode, describeFailedChecks, type EpisodeCheck } from './episode
 import { FirstStarts } from './first-starts.ts';
 import { haproxyPorts, makeHaproxy } from './haproxy.ts';
 import { withoutInitialFiles } from './planned-files.ts';
+import type { DriverReport, RunDriver } from './run-driver.ts';
 import { serversOf } from './server-versions.ts';
 import { StartRetries } from './start-retries.ts';
 import { setUp } from './system-answers.ts';
@@ -111,6 +107,7 @@ export class SystemNodes implements Hosting {
   proxies: Proxies | undefined;
   readonly #system: ServerDefinition;
   readonly #test: Test;
+  readonly #driver: RunDriver | undefined;
   readonly #maker: SystemMaker;
   readonly #clients: SystemClients;
   readonly #command: ClientCommand | undefined;
@@ -126,7 +123,7 @@ export class SystemNodes implements Hosting {
   readonly #startRetries: StartRetries;
   #firstStarts: FirstStarts | undefined;
   #scenario: ScenarioRunner | undefined;
-  #trialReport: TrialReport | undefined;
+  #driverReport: DriverReport | undefined;
   #certificates: Certificates | undefined;
   #members: SystemMembers | undefined;
   #callbacks: ClusterCallbacks | undefined;
@@ -139,7 +136,7 @@ export class SystemNodes implements Hosting {
   /** The digests with which the check of an episode has failed. */
   readonly #episodeChecks: EpisodeCheck[] = [];
 
-  constructor(system: ServerDefinition, test: Test, maker: SystemMaker) {
+  constructor(system: ServerDefinition, test: Test & { readonly driver?: RunDriver }, maker: SystemMaker) {
     const { service, spec, targetOptions } = test;
     this.#command = ClientCommand.of(test, (line) => this.#callbacks?.log({ id: clientLog }, line), maker.startClient);
     const needsClient = this.#command === undefined && test.scenario === undefined && service.name !== testCommands;
@@ -150,6 +147,7 @@ export class SystemNodes implements Hosting {
     this.holds = new Holds(test, (line) => this.#callbacks?.log({ id: requestLog }, line));
     this.#system = system;
     this.#test = test;
+    this.#driver = test.driver;
     this.#maker = maker;
     this.#startRetries = new StartRetries(system.retriesStarts === true);
     this.#clients = new SystemClients({
@@ -226,7 +224,8 @@ export class SystemNodes implements Hosting {
     // Start the proxies before the nodes, because only new connections are redirected.
     const needsProxies = this.holds.needsGates || (this.#test.faults?.some(needsProxy) ?? false);
     this.proxies = this.#maker.proxies ?? (needsProxies ? await this.#startProxies(parts) : undefined);
-    if (this.holds.needsGates) await this.holds.install((options) => this.proxies!.installGates!(options));
+    if (this.holds.needsGates)
+      await this.holds.install((options) => this.proxies!.installGates!(options), this.#driver?.gates);
     if (needsProxies && this.#system.stack && this.#maker.proxies === undefined) {
       this.#endBypass = await bypassClosedPorts([...parts.pods.values()], this.#system.peerPorts, this.#closing.signal);
     }
@@ -286,8 +285,7 @@ export class SystemNodes implements Hosting {
   }
 
   async #createCronNodes({ auxiliaryPod }: ClusterParts): Promise<void> {
-    const { spec } = this.#test;
-    if (spec.trial === undefined || !capabilitiesOf(spec.runtime).virtualTime) return;
+    if (this.#driver === undefined || !capabilitiesOf(this.#test.spec.runtime).virtualTime) return;
     for (const [name, { command, role }] of Object.entries(this.#system.cron ?? {})) {
       const placement = [...this.#placements.values()].find((each) => role === undefined || each.role === role);
       if (placement === undefined)
@@ -328,7 +326,7 @@ export class SystemNodes implements Hosting {
   }
 
   get scenarioActivity(): Execution['scenario'] {
-    return this.#scenario && { ...this.#scenario.activity, trial: this.#trialReport };
+    return this.#scenario && { ...this.#scenario.activity, trial: this.#driverReport };
   }
 
   get servers(): readonly Server[] {
@@ -392,13 +390,13 @@ export class SystemNodes implements Hosting {
     const parts = { test: this.#test, scenario, nodes: this.namedNodes, holds: this.holds, scope };
     const options = { ...parts, clockJumps: this.#clockJumps, signal: this.#closing.signal };
     const running = { ...parts, system: this.#system, startClient: this.#testStarter() };
-    const { trial } = this.#test.spec;
-    if (trial !== undefined) {
+    const driver = this.#driver;
+    if (driver !== undefined) {
       const serverOf = (id: string): SystemNode => this.#nodes.find((node) => node.id === id)!;
-      const performTrial: Scenario = async (context) => {
-        this.#trialReport = await runTrial({ ...running, trial, context, serverOf, cron: this.#cron });
+      const drive: Scenario = async (context) => {
+        this.#driverReport = await driver.drive({ ...running, context, serverOf, cron: this.#cron });
       };
-      return new ScenarioRunner({ ...options, scenario: performTrial });
+      return new ScenarioRunner({ ...options, scenario: drive });
     }
     const { test: command } = specOptions(this.#test.spec);
     const log = (line: string): void => this.#callbacks?.log({ id: commandWorkload }, line);
@@ -492,15 +490,13 @@ export class SystemNodes implements Hosting {
   #planOf(placement: NodePlacement, { spec, targetOptions }: Test): NodePlan {
     const credentials = this.#certificates?.nodes.get(placement.id);
     const tls = tlsFilesBeside(placement.folder);
-    const harvest = spec.trial?.source.kind === 'harvest' ? spec.trial.source : undefined;
     const fullSetting = {
       ...placement,
-      ...(harvest && { replacedSchema: replacedSchemaOf(harvest, placement.role) }),
       ...(credentials && { tls }),
       ...absoluteProgramDirOf(spec),
       ...(spec.runtime === 'sim' && { isSimulated: true as const }),
       ...(spec.runtime === 'docker' && { isInDocker: true as const }),
-      ...(spec.trial && { isRaceSearch: true as const }),
+      ...this.#driver?.placementOf(placement.role),
       options: targetOptions,
       urls: urlsOf(this.#system, placement.members),
     };
@@ -511,9 +507,7 @@ export class SystemNodes implements Hosting {
     // The options that select a release apply to the target's own nodes, not to its databases.
     const isOwn = databaseOf(this.#system, placement.role) === undefined;
     const imaged = withUnpackedImage(isOwn ? withNamedImage(planned, spec) : planned, this.#system.images);
-    const plan = isOwn
-      ? withProgramDir(this.#withVariables(imaged, fullSetting, harvest), fullSetting.programDir)
-      : imaged;
+    const plan = isOwn ? withProgramDir(this.#withVariables(imaged, fullSetting), fullSetting.programDir) : imaged;
     const files = credentials && { ...plan.files, ...credentialFilesOf(tls, credentials) };
     const environment = { ...plan.environment, ...assertionsToStderr };
     return { ...plan, environment, ...(files && { files }) };
@@ -537,14 +531,12 @@ export class SystemNodes implements Hosting {
     return new SystemNode(this.#system.watcherOf?.(role) ?? this.#system, { ...options, ...readiness }, callbacks);
   }
 
-  /** Adds the target's defaults to the plan of one of its own nodes, or otherwise the variables and adapters of a harvest. */
-  #withVariables(plan: NodePlan, { id, role, urls }: PlanInput, harvest: HarvestSource | undefined): NodePlan {
+  /** Adds the target's defaults to the plan of one of its own nodes, unless a driver chooses the variables. */
+  #withVariables(plan: NodePlan, input: PlanInput): NodePlan {
     const { defaultEnvironment } = this.#system;
     registerEnvironment(defaultEnvironment);
-    if (harvest === undefined) return { ...plan, environment: { ...defaultEnvironment, ...plan.environment } };
-    const hasClients = this.#test.roles?.find((each) => each.role === role)?.hasClients ?? true;
-    const clientPort = hasClients ? mainPortOf(this.#system, id) : undefined;
-    return replayPlanOf(plan, harvest, { role, urls, defaultEnvironment, clientPort });
+    const adjusted = this.#driver?.adjustPlan(plan, input, this.#system);
+    return adjusted ?? { ...plan, environment: { ...defaultEnvironment, ...plan.environment } };
   }
 
   #isWorker({ id, role }: NodePlacement): boolean {

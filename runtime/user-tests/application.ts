@@ -4,6 +4,7 @@ import { type IncomingMessage, request as startRequest } from 'node:http';
 import { finished } from 'node:stream/promises';
 import zlib from 'node:zlib';
 import type { CredentialFinder } from '../../application/credentials/credential-finder.ts';
+import type { Reply } from '../../application/http/http-messages.ts';
 import {
   type HttpMessage,
   type HttpRequest,
@@ -12,7 +13,6 @@ import {
 } from '../../application/http/http-messages.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
-import type { Reply } from '../../races/serial/outcome.ts';
 import { type NamedNode, nodesNamed } from '../cluster/addresses.ts';
 import { replyOf } from './replies.ts';
 import type { TestClient } from './test-client.ts';

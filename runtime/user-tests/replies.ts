@@ -1,9 +1,10 @@
 /** Extracts the parts of a response that `races` compares. */
 
 import { graphqlOperationOf, graphqlReplyKindOf } from '../../application/http/graphql.ts';
+import type { Reply, ReplyKind } from '../../application/http/http-messages.ts';
 import { type HttpRequest, type HttpResponse, jsonOf, textOf } from '../../application/http/http-messages.ts';
+import type { Json } from '../../application/values/exact-json.ts';
 import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
-import type { Json, Reply, ReplyKind } from '../../races/serial/outcome.ts';
 
 /** With real processes, the port differs between runs. */
 const ownOrigin = /(?:https?:\/\/|https?%3A%2F%2F)(?:localhost|127\.0\.0\.1)(?:(?::|%3A)\d+)?/gi;

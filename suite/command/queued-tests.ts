@@ -1,14 +1,8 @@
 /** Sends the runs of a suite to the workers of a queue, each of which has built the suite itself. */
 
 import type { Session } from '../../engine/progress.ts';
-import type { TestRun } from '../model/test-run.ts';
+import type { QueuedTest } from '../model/test-run.ts';
 import type { BuiltSuite, TestRunner } from './built-suite.ts';
-
-/** A run with the hash of its program. It has neither a path nor a command. */
-export interface QueuedTest {
-  readonly run: TestRun;
-  readonly digest: string;
-}
 
 /** The runs that are in flight when the time is over must still fit into the grace period. */
 const inFlightMax = 256;

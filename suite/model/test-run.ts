@@ -175,3 +175,9 @@ export const isOnlyOrder = ({ stalls, delays }: Variation): boolean =>
   stalledMsOf(stalls) < shortestTimerMs &&
   stalls.every(({ timeMs }) => timeMs <= unnoticeableMs) &&
   delayKinds.every((kind) => delays[kind] === undefined);
+
+/** A run with the hash of its program. It has neither a path nor a command. */
+export interface QueuedTest {
+  readonly run: TestRun;
+  readonly digest: string;
+}

@@ -56,6 +56,6 @@ interface RecognizedServer<Kind> {
   readonly environment?: Readonly<Record<string, string>>;
   /** The options that make the server faster in the simulator. */
   readonly arguments?: readonly string[];
-  /** The options that the runs of `races` add to those. */
-  readonly raceArguments?: readonly string[];
+  /** The options that are added in short runs that never crash the database. */
+  readonly disposableArguments?: readonly string[];
 }

@@ -47,7 +47,7 @@ export const mysql: DatabaseDescriptor<MysqlDatabase> = {
         ...(variableOf(server, 'RANDOM_ROOT_PASSWORD') !== '' && { environment: knownRootPassword }),
         arguments: unset.map(([name, value]) => `--loose-${name}=${value}`),
         // Clients prefer TLS if the server offers it, and holds could not read that.
-        raceArguments: [kind === 'mariadb' ? '--skip-ssl' : '--loose-auto-generate-certs=OFF'],
+        disposableArguments: [kind === 'mariadb' ? '--skip-ssl' : '--loose-auto-generate-certs=OFF'],
       };
     },
     urlOf(server, address) {

@@ -6,8 +6,8 @@ export const superuser = 'postgres';
 const urlOfRole = (role: string, address: string): string =>
   `postgres://${encodeURIComponent(role)}:postgres@${address}/postgres`;
 
-/** A search for races needs neither durability nor maintenance, and each of its runs restores every process. */
-export const raceDefaults = {
+/** A driven run needs neither durability nor maintenance, and restores every process. */
+export const disposableSettings = {
   fsync: 'off',
   full_page_writes: 'off',
   autovacuum: 'off',
@@ -36,7 +36,7 @@ export const postgres: DatabaseDescriptor<PostgresDatabase> = {
     recognize: ({ variable, setting }) => ({
       kind: 'postgres',
       port: setting('port') ?? setting('p') ?? variable('PGPORT'),
-      raceArguments: Object.entries(raceDefaults).flatMap(([name, value]) =>
+      disposableArguments: Object.entries(disposableSettings).flatMap(([name, value]) =>
         setting(name) === undefined ? ['-c', `${name}=${value}`] : [],
       ),
     }),

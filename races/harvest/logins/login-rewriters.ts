@@ -6,6 +6,7 @@
 import type { DatabaseProtocol } from '../../../harness/recording/database-protocol.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { isMysqlGreeting, payloadEndIn } from '../../../runtime/protocols/mysql/packets.ts';
+import type { LoginRewriter } from '../../../runtime/sim/machine/network/entrances.ts';
 import type { Login } from './login-choice.ts';
 import {
   type Challenge,
@@ -21,13 +22,6 @@ import {
 } from './mysql-handshake.ts';
 import { loginIn, withLogin } from './postgres-startup.ts';
 import { asDefaultUser, encodeCommand, mayLogIn } from './redis-login.ts';
-
-export interface LoginRewriter {
-  /** Set once the rest of the connection passes unchanged. */
-  readonly isDone: boolean;
-  fromClient(bytes: Buffer): Buffer;
-  fromServer?(bytes: Buffer): void;
-}
 
 export interface RewriterSetting {
   /** The target's URL for the database. */

@@ -1,9 +1,10 @@
 /** Decides whether a replayed request has behaved as recorded, and says what the file lacks if it has not. */
 
 import { type HttpRequest, type HttpResponse, headerOf } from '../../../application/http/http-messages.ts';
+import { keyPatternOf } from '../../../application/statements/redis-footprint.ts';
 import { isCredentialName, secrecyOf } from '../../../harness/secrets/credential-names.ts';
 import { fieldsOf } from '../fields.ts';
-import { keyPatternOf, requestNameOf } from '../names.ts';
+import { requestNameOf } from '../names.ts';
 import { sentCookiesOf, setCookiesOf } from './cookies.ts';
 import type { HarEntry } from './read-har.ts';
 

@@ -1,7 +1,8 @@
 /** The ways to make a harvest's server more like its suite, after the server has not started or has replayed no request. */
 
+import type { BoundAddress } from '../../../harness/systems/reach.ts';
 import { displayList } from '../../../history/display.ts';
-import type { BoundAddress, FailedStart, ServerAdjustments } from './suite-server.ts';
+import type { FailedStart, ServerAdjustments } from './suite-server.ts';
 
 export interface ServerFailure {
   /** The server's errors and replies. */

@@ -1,5 +1,7 @@
 /** The facts about an application's server that its running suite has revealed. */
 
+import type { BoundAddress } from '../../../harness/systems/reach.ts';
+
 /** The users and databases of a database server. */
 export interface Accounts {
   readonly users: readonly string[];
@@ -32,12 +34,6 @@ export interface SuiteServer {
   readonly application?: SuiteApplication | undefined;
   /** Those that the harvest itself has needed. */
   readonly adjustments: ServerAdjustments;
-}
-
-/** An address at which a server listens. */
-export interface BoundAddress {
-  readonly address: string;
-  readonly port: number;
 }
 
 /** The facts about a node of a harvest that has not started. */

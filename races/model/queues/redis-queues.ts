@@ -1,5 +1,6 @@
 /** The job queues that keep their data in Redis. Except in `identify`, keys are given without their prefix. */
 
+import { sidekiqMetrics } from '../../../application/statements/redis-footprint.ts';
 import type { Installation } from './installation.ts';
 import { jsonFieldOf, payloadText } from './payloads.ts';
 import { isBlockingRead, type RedisCommand } from './redis-command.ts';
@@ -16,8 +17,6 @@ export interface RedisQueue {
   readonly places: readonly string[];
   /** Default: only the queue's own key. */
   placesOfQueue?(key: string): readonly string[];
-  /** The keys that are named after the time, and the pattern that they get in place of a less specific one. */
-  readonly timedKeys?: { readonly keys: RegExp; readonly pattern: string };
   /** The patterns of the keys in which a worker registers itself, its queues, or its schedules only at its start. */
   readonly registries?: readonly string[];
   readonly losesJobOnKill?: true;
@@ -175,9 +174,6 @@ const isSidekiqJob = (text: string): boolean => /"jid":"[\da-f]{24}"/.test(text)
 /** A host name, a process id, and a nonce. */
 const sidekiqProcess = /^[^:]+:\d+:[\da-f]{12}$/;
 
-/** Since version 7, it stores metrics for each minute. */
-const sidekiqMetrics = /^j\|\d{6,8}\b|^(?:h\|)?[A-Z][\w:]*-\d\d?-\d\d?:\d\d?$/;
-
 /** Up to version 6, it can have a namespace. */
 function identifySidekiq(command: RedisCommand): Location | undefined {
   const last = lastValueOf(command);
@@ -193,7 +189,6 @@ const sidekiq: RedisQueue = {
   identify: identifySidekiq,
   // The cursors of iterable jobs.
   keys: /^it-[\da-f]{24}$/,
-  timedKeys: { keys: sidekiqMetrics, pattern: 'j|*' },
   places: [
     ...['queues', 'schedule', 'retry', 'dead', 'stat:processed*', 'stat:failed*'],
     ...['processes', 'process_cleanup', '*:*:*:work', '*:*:*:workers', 'j|*'],

@@ -1,5 +1,6 @@
 /** The comparisons that only pairs with a job need. */
 
+import type { Reply } from '../../../application/http/http-messages.ts';
 import { overlaps } from '../../../application/statements/access.ts';
 import { isSqlProtocol } from '../../../harness/systems/databases.ts';
 import type { Gaps } from '../../model/gaps.ts';
@@ -10,7 +11,7 @@ import type { InterruptedJob } from '../../serial/allowances/outside-calls.ts';
 import type { Anomaly } from '../../serial/compare.ts';
 import { differencesOf } from '../../serial/differences.ts';
 import type { DataRules } from '../../serial/generated-values.ts';
-import { type Effects, placesOf, type Reply, type TableDifference } from '../../serial/outcome.ts';
+import { type Effects, placesOf, type TableDifference } from '../../serial/outcome.ts';
 import type { Pair } from '../pairs.ts';
 import type { TestRequest } from '../test-requests.ts';
 import type { Run } from '../trials.ts';

@@ -1,13 +1,13 @@
 /** Describes the units of work that change data as participants of pairs, like requests. */
 
 import { overlaps, resourcesOf } from '../../../application/statements/access.ts';
+import { msOfTime, timePattern } from '../../../application/values/times.ts';
 import { groupBy } from '../../../checkers/group-by.ts';
 import { type Activity, mayBeginJob, takesLock } from '../../model/jobs.ts';
 import { queuePlacesOf } from '../../model/queues.ts';
 import type { Statement } from '../../model/trial.ts';
 import { matcherOf } from '../../serial/generated-values.ts';
 import type { Change, RunContext } from '../../serial/outcome.ts';
-import { msOfTime, timePattern } from '../../serial/times.ts';
 import { type JobFacts, type TestRequest, tablesOf } from '../test-requests.ts';
 import { nameOfUnit, taskNameOf, type WorkUnit } from './work-units.ts';
 

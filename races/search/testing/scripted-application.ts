@@ -1,11 +1,12 @@
 /** Describes an application in memory together with its test, so that a search for races needs no simulator. */
 
+import type { Reply } from '../../../application/http/http-messages.ts';
+import type { Json } from '../../../application/values/exact-json.ts';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
 import type { HarvestedRequest } from '../../model/harvest/harvest.ts';
 import type { SkippedTimers } from '../../model/jobs.ts';
 import type { RequestSource } from '../../model/request-source.ts';
 import type { Observation, Recording, Script, Trial, TrialReport } from '../../model/trial.ts';
-import type { Json, Reply } from '../../serial/outcome.ts';
 import type { RacedTest } from '../trials.ts';
 import { add, type Database, read, type Work, write } from './scripted-statements.ts';
 

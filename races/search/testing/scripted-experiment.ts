@@ -1,9 +1,9 @@
 /** Performs an experiment on a scripted application, in place of races/trial/script-runner.ts. It records no steps. */
 
+import type { Reply } from '../../../application/http/http-messages.ts';
 import type { JobInterruption } from '../../model/jobs.ts';
 import type { HoldPoint } from '../../model/results.ts';
 import type { Experiment, Observation, Probe, ProbeResult, SerialScript } from '../../model/trial.ts';
-import type { Reply } from '../../serial/outcome.ts';
 import type { ScriptedRequest } from './scripted-application.ts';
 import { asWorker, type Execution, runContext, type ScriptedCluster } from './scripted-cluster.ts';
 

@@ -4,9 +4,10 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
+import type { Json } from '../../../application/values/exact-json.ts';
 import type { Verb } from '../../../harness/recording/decoded-request.ts';
 import type { Statement } from '../../model/trial.ts';
-import type { Change, Json, Row } from '../../serial/outcome.ts';
+import type { Change, Row } from '../../serial/outcome.ts';
 
 export type ScriptedStatement = Omit<Statement, 'from' | 'isFromWorker' | 'during' | 'isAfterReply'>;
 

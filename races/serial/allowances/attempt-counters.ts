@@ -1,11 +1,13 @@
 /** Recognizes the places that count attempts. A request that is refused or interrupted may still count there. */
 
+import type { Reply } from '../../../application/http/http-messages.ts';
+import type { Json } from '../../../application/values/exact-json.ts';
+import { isTime } from '../../../application/values/times.ts';
 import { groupBy } from '../../../checkers/group-by.ts';
 import { differencesOf } from '../differences.ts';
 import { parsed } from '../facts.ts';
 import type { DataRules } from '../generated-values.ts';
-import { type Change, type Effects, isWithin, type Json, placesOf, type Reply, type Row } from '../outcome.ts';
-import { isTime } from '../times.ts';
+import { type Change, type Effects, isWithin, placesOf, type Row } from '../outcome.ts';
 import { hasSchemaOf, rateLimiters } from './libraries.ts';
 
 interface ObservedRequest extends Effects {

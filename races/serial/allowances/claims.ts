@@ -1,7 +1,7 @@
 /** Recognizes the columns in which a queue of the application's own design records who has taken a job, and how often. */
 
+import { isTime } from '../../../application/values/times.ts';
 import type { Change } from '../outcome.ts';
-import { isTime } from '../times.ts';
 
 /** The columns of one SQL statement, in lower case. */
 export interface ColumnUse {

@@ -1,6 +1,8 @@
 /** Recognizes a reply that may be a refusal despite its status, such as a form that is shown again. */
 
-import type { Json, Outcome, Reply } from '../outcome.ts';
+import type { Reply } from '../../../application/http/http-messages.ts';
+import type { Json } from '../../../application/values/exact-json.ts';
+import type { Outcome } from '../outcome.ts';
 
 /** The replies to one request in serial runs. */
 export interface UsualReplies {

@@ -3,7 +3,8 @@
  * the two either repeats the mail or loses it.
  */
 
-import type { Change, Effects, Json, RowDifference, TableDifference } from '../outcome.ts';
+import type { Json } from '../../../application/values/exact-json.ts';
+import type { Change, Effects, RowDifference, TableDifference } from '../outcome.ts';
 import { matchesCall } from '../routes.ts';
 import { mailServices } from './libraries.ts';
 

@@ -1,7 +1,7 @@
 /** Finds the changes in Redis by comparing two dumps. Each field of a hash and each item of a collection is a row. */
 
+import { keyPatternOf } from '../../../application/statements/redis-footprint.ts';
 import { groupBy } from '../../../checkers/group-by.ts';
-import { keyPatternOf } from '../../model/names.ts';
 import type { IdColumn } from '../../serial/generated-values.ts';
 import type { Change, Row } from '../../serial/outcome.ts';
 import { dumpRedis } from './redis-dump.ts';

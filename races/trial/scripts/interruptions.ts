@@ -1,9 +1,9 @@
 /** The scripts that interrupt a single request or job. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Reply } from '../../../application/http/http-messages.ts';
 import type { JobFault } from '../../model/jobs.ts';
 import type { HoldPoint } from '../../model/results.ts';
-import type { Reply } from '../../serial/outcome.ts';
 import type { SeenStatement } from '../statement-watch.ts';
 import { holdMsMax, type Participants } from './participants.ts';
 import { runInOrder } from './serial.ts';

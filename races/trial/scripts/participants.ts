@@ -1,12 +1,12 @@
 /** The requests and jobs of an experiment, and the operations on them from which its scripts are built. */
 
+import type { Reply } from '../../../application/http/http-messages.ts';
 import { type HttpRequest, textOf } from '../../../application/http/http-messages.ts';
 import { truncate } from '../../../history/display.ts';
 import type { Application } from '../../../runtime/user-tests/application.ts';
 import { requestNameOf } from '../../model/names.ts';
 import type { HoldPoint } from '../../model/results.ts';
 import type { Experiment, Statement } from '../../model/trial.ts';
-import type { Reply } from '../../serial/outcome.ts';
 import { BackgroundTime } from '../jobs/background-time.ts';
 import type { JobRun } from '../jobs/job-gate.ts';
 import { JobStage } from '../jobs/job-stage.ts';

@@ -3,8 +3,8 @@
 import { accessSync, constants, lstatSync, readdirSync, readFileSync, readlinkSync, type Stats } from 'node:fs';
 import { join } from 'node:path';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
-import type { GeneratedFile } from '../../../races/harvest/generated-files.ts';
 import { statOf } from '../../disk/file-tree.ts';
+import type { GeneratedFile } from '../../servers/initial-data.ts';
 
 /** A private folder whose entries replace those of a real one. */
 export interface Layer {

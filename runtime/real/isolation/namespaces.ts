@@ -6,9 +6,9 @@ import { once } from 'node:events';
 import { readdirSync, readlinkSync } from 'node:fs';
 import type { Server } from 'node:net';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
-import type { GeneratedFile } from '../../../races/harvest/generated-files.ts';
 import type { Reaper } from '../../os/reaper.ts';
 import { isRoot } from '../../os/root.ts';
+import type { GeneratedFile } from '../../servers/initial-data.ts';
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 

@@ -1,12 +1,9 @@
 /** Executes a test of ordinary Node.js programs on this thread. */
 
-import { loadSqlParser } from '../../../application/sql/sql-parser.ts';
 import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Execution } from '../../../harness/results/execution.ts';
 import type { Session } from '../../../harness/run/interfaces.ts';
 import { isClusterFile } from '../../../harness/spec/cluster-file-name.ts';
-import type { Trial } from '../../../races/model/trial.ts';
-import { recordingOf } from '../../../races/trial/sources/har.ts';
 import { withImageFolder } from '../linux/checkpoint/image-folder.ts';
 import type { SharedBoot } from '../linux/checkpoint/shared-boot.ts';
 import type { FunctionTracker } from '../linux/functions/function-tracker.ts';
@@ -16,6 +13,7 @@ import { runMaelstromProgram } from './maelstrom/run.ts';
 import { fromCheckpoint } from './servers/checkpoints.ts';
 import { freshTarget, withResolvedParts } from './servers/fresh-target.ts';
 import { runServers } from './servers/run.ts';
+import type { DrivenTest } from './servers/simulation-driver.ts';
 import { checkSnapshotsAgain, SnapshotMissing } from './servers/snapshots.ts';
 import { type Supervision, simulateSession } from './simulate.ts';
 
@@ -31,10 +29,9 @@ export interface ExecuteOptions extends Supervision {
 }
 
 export async function executePrograms(session: Session, options: ExecuteOptions = {}): Promise<Execution> {
-  // Loading takes real time, so it cannot happen during the simulation.
-  if (session.test.spec.trial !== undefined) await loadSqlParser();
-  if (session.test.spec.trial?.source.kind === 'har') recordingOf(session.test.spec.trial.source);
-  checkSnapshotsAgain(session.test.spec.trial && options.imageFolder);
+  const { driver }: DrivenTest = session.test;
+  await driver?.load();
+  checkSnapshotsAgain(driver && options.imageFolder);
   for (;;) {
     try {
       return await executeFromBoot(session, options);
@@ -55,23 +52,16 @@ function executeFromBoot(session: Session, options: ExecuteOptions): Promise<Exe
   return options.imageFolder === undefined ? withImageFolder(executeIn) : executeIn(options.imageFolder);
 }
 
-const clockShiftOf = ({ source, clockShiftMs = 0 }: Trial, startMs: number): number =>
-  clockShiftMs + (source.kind === 'harvest' ? Math.max(0, source.endedAtMs - startMs) : 0);
-
 function executeOnce(outer: Session, options: ExecuteOptions, sharedBoot?: SharedBoot): Promise<Execution> {
   const { ftest, announce, imageFolder, functionTracker, ...supervision } = options;
   return simulateSession(
     outer,
     async (session, world) => {
-      const { system, spec } = session.test;
+      const { system, spec, driver }: DrivenTest = session.test;
       Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot });
       world.stateOf(kernelsOf).functionTrackerOf = ({ id }) =>
         session.test.nodeIds.includes(id) ? functionTracker : undefined;
-      if (spec.trial !== undefined) world.seedClients(spec.trial.testSeed);
-      if (spec.trial !== undefined) world.wallClock.shiftMs = clockShiftOf(spec.trial, world.wallClock.startMs);
-      world.sharesClientFetch = spec.trial !== undefined;
-      // A harvested request lacks its test's mocks, and must only fail by itself.
-      world.allowsUnknownNames = spec.trial?.source.kind === 'harvest';
+      driver?.enter(world);
       if (system.kind === 'program') {
         return runMaelstromProgram(session, world, announce && ((line) => runAs(undefined, () => announce(line))));
       }

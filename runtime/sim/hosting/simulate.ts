@@ -102,11 +102,9 @@ export async function simulateSession(
     supervision.afterBatch?.();
   };
   const main = async (world: World): Promise<Execution> => {
-    if (session.test.spec.trial !== undefined) runAs(undefined, () => world.optimization.noteTrial());
     world.wallClock.startMs = startMsOf(session.test.spec);
     kernels = world.stateOf(kernelsOf);
     kernels.yieldPoints = specOptions(session.test.spec).yieldAt;
-    world.stateOf(transcriptOf).isKept = session.test.spec.trial?.experiment === undefined;
     const controller = new AbortController();
     interrupt = () => {
       interrupt = undefined;

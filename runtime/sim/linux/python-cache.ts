@@ -2,8 +2,8 @@
  * Compiles a virtual environment whose installer has not, as uv and Poetry do not. Every start would otherwise compile its
  * packages again. The cache is complete before a run begins, and read-only in it, so no run depends on an earlier one.
  *
- * A program imports only a small part of a large environment. A harvest's suite has already compiled that part, so its server gets
- * the suite's bytecode instead, and compiles the few other modules at each start.
+ * A program imports only a small part of a large environment. If an earlier run has already compiled that part, the program gets
+ * that run's bytecode instead, and compiles the few other modules at each start.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash, randomUUID } from 'node:crypto';
@@ -17,8 +17,8 @@ import { statOf } from '../../disk/file-tree.ts';
 /** Fewer files compile quickly enough in each run. */
 const uncompiledFilesMin = 200;
 
-/** A suite that leaves fewer files has run with another environment, or with `-B`. */
-const suiteFilesMin = 50;
+/** An earlier run that leaves fewer files has had another environment, or `-B`. */
+const earlierFilesMin = 50;
 
 /** With PYTHONPYCACHEPREFIX, Python ignores the standard library's own bytecode, so that is compiled too. */
 const compileScript = `
@@ -53,7 +53,7 @@ interface Environment {
   readonly installedMs: number;
 }
 
-/** The results by environment, by the time of its last installation, and by suite. */
+/** The results by environment, by the time of its last installation, and by earlier run. */
 const caches = new Map<string, { readonly folder: string | undefined }>();
 
 const hashOf = (text: string): string => createHash('sha1').update(text).digest('hex');
@@ -83,16 +83,16 @@ function uncompiledSourcesOf({ packages }: Environment): readonly string[] | und
 /**
  * Returns the folder for PYTHONPYCACHEPREFIX, or undefined unless the program is in an environment that needs one.
  *
- * @param suiteBytecode The folder that a harvest's suite has had in that variable.
+ * @param earlierBytecode The folder that an earlier run has had in that variable.
  */
-export function pythonCacheFor(program: string, suiteBytecode?: string): string | undefined {
+export function pythonCacheFor(program: string, earlierBytecode?: string): string | undefined {
   const environment = environmentOf(program);
   if (environment === undefined) return undefined;
   const { packages, installedMs } = environment;
-  return getOrInsert(caches, `${packages} ${installedMs} ${suiteBytecode}`, () => {
-    const ofSuite = suiteBytecode === undefined ? [] : namesBelow(join(suiteBytecode, packages));
-    const isEnough = ofSuite.filter((name) => name.endsWith('.pyc')).length >= suiteFilesMin;
-    return { folder: isEnough ? realpathSync(suiteBytecode!) : compileAll(environment) };
+  return getOrInsert(caches, `${packages} ${installedMs} ${earlierBytecode}`, () => {
+    const compiled = earlierBytecode === undefined ? [] : namesBelow(join(earlierBytecode, packages));
+    const isEnough = compiled.filter((name) => name.endsWith('.pyc')).length >= earlierFilesMin;
+    return { folder: isEnough ? realpathSync(earlierBytecode!) : compileAll(environment) };
   }).folder;
 }
 

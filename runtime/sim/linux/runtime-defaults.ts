@@ -160,7 +160,7 @@ function withPythonCache(
   machine: Machine,
 ): NativeLaunch | undefined {
   if (!(root instanceof HostRoot)) return undefined;
-  const cache = pythonCacheFor(launch.file, machine.suiteBytecode);
+  const cache = pythonCacheFor(launch.file, machine.pythonBytecode);
   if (cache === undefined) return undefined;
   root.showRealFolder(cache, pythonFolder);
   return withVariable(launch, assignment);

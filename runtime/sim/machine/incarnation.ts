@@ -1,8 +1,8 @@
 /** The simulated machines, and the incarnations of the programs that run on them. */
 import { AsyncResource } from 'node:async_hooks';
 import type { Random } from '../../../harness/support/random.ts';
+import type { BoundAddress } from '../../../harness/systems/reach.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
-import type { BoundAddress } from '../../../races/model/harvest/suite-server.ts';
 import { type Attachment, isInSubnet, type Subnet } from '../../pods/attachments.ts';
 import { NodeClock } from '../timed/clock.ts';
 import { clientLatency } from '../timed/latency.ts';
@@ -14,6 +14,9 @@ import type { World } from './world.ts';
 const throttlePeriodNs = 100 * nsPerMs;
 
 /** A host with an address and clocks. It outlives the programs that run on it. */
+/** `realFile` is the file to which `id` resolves on the real disk, if any. */
+export type ModuleCheck = (module: { id: string; from: string; realFile?: string | undefined }) => void;
+
 export class Machine {
   readonly world: World;
   readonly id: string;
@@ -33,14 +36,16 @@ export class Machine {
   onClockChange: (() => void) | undefined;
   /** Set if the machine replaces an outside service. */
   standIn: { readonly host: string; readonly protocol: 'http' | 'smtp' } | undefined;
-  /** Set if the machine is a database of a harvest. */
+  /** Set if the machine is a database that accepts any address and login. */
   entrance: DatabaseEntrance | undefined;
   /** Set if the connections of other machines to one port go to another listener. */
   forwarding: { readonly port: number; readonly to: BoundAddress } | undefined;
-  /** The paths of the files that a harvest has generated, and that the real disk therefore lacks. */
+  /** The paths of the files of the project that the machine has, although the real disk lacks them. */
   generatedFiles: ReadonlySet<string> = new Set();
-  /** Set in a harvest. The folder has the modules that Python has compiled for the suite. */
-  suiteBytecode: string | undefined;
+  /** Called before the simulator for Node.js loads a module. It throws if that is one of the generated files. */
+  checkModule: ModuleCheck | undefined;
+  /** A folder with the modules that Python has compiled in an earlier run of the application. */
+  pythonBytecode: string | undefined;
   /** Set in a container. Returns the real path of the file of which one of its own is a copy. */
   projectFileOf: ((path: string) => string | undefined) | undefined;
   /** Set if the machine is a server's node. */

@@ -8,18 +8,18 @@ const busyStepsMin = 1000;
 let nativeSteps = 0;
 
 export class Optimization {
-  #isTrial = false;
+  #isFixed = false;
   #isDecided = false;
 
-  /** A trial of `races` has one setting, whichever programs it runs. Must be called outside the simulation. */
-  noteTrial(): void {
-    optimizeFor('trials');
-    this.#isTrial = true;
+  /** A driven run has one setting, whichever programs it runs. Must be called outside the simulation. */
+  noteDriver(): void {
+    optimizeFor('drivenRuns');
+    this.#isFixed = true;
     this.#isDecided = true;
   }
 
   noteNodeProgram(): void {
-    if (!this.#isTrial) optimizeFor('programs');
+    if (!this.#isFixed) optimizeFor('programs');
     this.#isDecided = true;
   }
 

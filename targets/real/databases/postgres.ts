@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { usingPostgres } from '../../../application/sql/postgres-client.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import { databasePorts, type PostgresDatabase, unprivilegedUser, urlOf } from '../../../harness/systems/databases.ts';
-import { raceDefaults } from '../../../harness/systems/descriptors/postgres.ts';
+import { disposableSettings } from '../../../harness/systems/descriptors/postgres.ts';
 import {
   defaultDataFolder,
   type Endpoint,
@@ -120,7 +120,7 @@ function plan(
     preparation: preparationOf(database, scratch, emptyData, JSON.stringify(settings), (server) =>
       preparePostgres(database, server),
     ),
-    entrypoint: ['sh', '-c', `${path}\n${serve({ ...(isRaceSearch && raceDefaults), ...settings })}`],
+    entrypoint: ['sh', '-c', `${path}\n${serve({ ...(isRaceSearch && disposableSettings), ...settings })}`],
     volumes: [folder],
   };
 }

@@ -7,16 +7,15 @@ import { type SpecOptions, specOptions } from '../../../../harness/options/spec-
 import { type RunCost, sourceFileCost } from '../../../../harness/results/boot-plan.ts';
 import type { Completion } from '../../../../harness/run/interfaces.ts';
 import { isFaultOp } from '../../../../harness/spec/fault.ts';
-import type { TestSpec } from '../../../../harness/spec/spec.ts';
 import type { Op } from '../../../../history/op.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
-import { checkpointsOf } from '../../../../races/model/trial-checkpoints.ts';
 import { statOf } from '../../../disk/file-tree.ts';
 import { branchKernels, type Kernels, kernelsOf, passCheckpoint } from '../../linux/kernel.ts';
 import { runAs } from '../../machine/running.ts';
 import { loadedFiles } from '../../machine/stack-traces.ts';
 import type { World } from '../../machine/world.ts';
 import { Program } from '../../nodejs/programs/program.ts';
+import type { DrivenTest } from './simulation-driver.ts';
 
 /** A machine has finished starting once a period adds at most this share to its work. */
 const settling = { periodNs: 100 * nsPerMs, periodsMax: 30, workShareMax: 1 / 20 };
@@ -30,23 +29,23 @@ export class Boot {
   readonly #options: SpecOptions;
   readonly #kernels: Kernels;
   readonly #includesScenario: boolean;
-  readonly #isRecording: boolean;
+  readonly #measuresSources: boolean;
   #isShared: boolean;
-  /** The number of checkpoints that a trial has yet to pass. It is 0 for other runs. */
+  /** The number of checkpoints that a driver has yet to pass. It is 0 for other runs. */
   #checkpointsLeft: number;
   #requestCount = 0;
   #hasBegunPrepare = false;
   #startCosts: Omit<RunCost, 'nativeTotal'> = { nativeStarts: {}, nodejsStarts: {} };
 
-  constructor(world: World, spec: TestSpec) {
+  constructor(world: World, { spec, driver }: DrivenTest) {
     this.#world = world;
     this.#seed = spec.seed;
     this.#options = specOptions(spec);
     this.#kernels = world.stateOf(kernelsOf);
     const { bootPrepare, bootRequests } = this.#options;
     this.#includesScenario = spec.isScenario === true && (bootPrepare === true || bootRequests !== undefined);
-    this.#checkpointsLeft = spec.trial === undefined ? 0 : 1 + checkpointsOf(spec.trial).length;
-    this.#isRecording = spec.trial !== undefined && spec.trial.experiment === undefined;
+    this.#checkpointsLeft = driver === undefined ? 0 : 1 + driver.boot.checkpoints.length;
+    this.#measuresSources = driver?.boot.measuresSources === true;
     this.#isShared = this.#options.bootSeed !== undefined;
   }
 
@@ -77,10 +76,10 @@ export class Boot {
       if (!(each instanceof Program)) continue;
       nodejsStarts[each.machine.id] =
         (nodejsStarts[each.machine.id] ?? 0) + sourceFileCost * each.stateOf(loadedFiles).size;
-      if (this.#isRecording) sourceBytes += runAs(undefined, () => sizeOfFiles(each.stateOf(loadedFiles)));
+      if (this.#measuresSources) sourceBytes += runAs(undefined, () => sizeOfFiles(each.stateOf(loadedFiles)));
     }
     const nativeStarts = Object.fromEntries(this.#kernels.all.map(({ machine, work }) => [machine.id, work]));
-    this.#startCosts = { nativeStarts, nodejsStarts, ...(this.#isRecording && { sourceBytes }) };
+    this.#startCosts = { nativeStarts, nodejsStarts, ...(this.#measuresSources && { sourceBytes }) };
     this.#kernels.takesShortSteps = this.#isShared;
     if (!this.#includesScenario) this.#branch();
   }
@@ -90,7 +89,7 @@ export class Boot {
     if (this.#requestCount++ === this.#options.bootRequests) this.#branch();
   }
 
-  /** Called by a trial, whose boot ends at the last of its checkpoints. */
+  /** Called by a driver, whose boot ends at the last of its checkpoints. */
   passCheckpoint(): void {
     if (--this.#checkpointsLeft === 0) this.#branch();
     else if (this.#isShared) this.#outsideSimulation(() => passCheckpoint(this.#world));

@@ -4,11 +4,10 @@ import { createHash, randomUUID } from 'node:crypto';
 import { isSupervised, specOptions } from '../../../../harness/options/spec-options.ts';
 import type { Execution } from '../../../../harness/results/execution.ts';
 import type { Session } from '../../../../harness/run/interfaces.ts';
-import type { Trial } from '../../../../races/model/trial.ts';
-import { checkpointsOf, type TrialCheckpoint } from '../../../../races/model/trial-checkpoints.ts';
 import { needsDiskModel } from '../../../disk/node-disk.ts';
 import { Checkpoint, chainLimitsOf } from '../../linux/checkpoint/checkpoint.ts';
 import { BootAgain, routeAlong, SharedBoot } from '../../linux/checkpoint/shared-boot.ts';
+import type { DrivenBoot, DrivenTest } from './simulation-driver.ts';
 
 /** The number of boots with different inputs that one key may have. */
 const variantsMax = 4;
@@ -16,13 +15,10 @@ const variantsMax = 4;
 /** A chain needs up to three attempts, one more if a machine is refused, and one for each variant. */
 const chainAttemptsMax = 4 + variantsMax;
 
-/** A harvest fills any limit, and the checkpoint of one of its cases is quickly made again. */
-const keptBytesOf = ({ source }: Trial): number => (source.kind === 'harvest' ? 3 : 4) * 2 ** 30;
-
 const digestOf = (value: unknown): string => createHash('sha1').update(JSON.stringify(value)).digest('hex');
 
 /** Returns a key for each of the run's checkpoints, from what usually changes a boot. That need not be complete, because playback notices any difference. */
-function keysOf({ test, journal }: Session, points: readonly TrialCheckpoint[]): readonly string[] {
+function keysOf({ test, journal }: Session, driven: DrivenBoot | undefined): readonly string[] {
   const { spec } = test;
   const { bootSeed, bootPrepare, bootRequests, targetOption, tls, audit, warmUpMs, image } = specOptions(spec);
   const system = [
@@ -39,12 +35,8 @@ function keysOf({ test, journal }: Session, points: readonly TrialCheckpoint[]):
     'setUpService' in test.system && test.service.name,
   ];
   const scenario = bootPrepare || bootRequests !== undefined ? [spec.workload, bootRequests, audit] : [];
-  const harvest = spec.trial?.source.kind === 'harvest' && [spec.trial.source.folder, spec.trial.source.adjustments];
-  const trial = [spec.trial?.testSeed, harvest, spec.trial?.loadsStackTags === true, spec.trial?.clockShiftMs];
-  const first = [bootSeed, system, scenario, journal.programSteps !== undefined, trial];
-  const ofTest = digestOf([spec.trial?.source, specOptions(spec).test]);
-  const keys = [digestOf(first)];
-  for (const { name } of points) keys.push(digestOf([keys.at(-1), ofTest, name]));
+  const keys = [digestOf([bootSeed, system, scenario, journal.programSteps !== undefined, driven?.key])];
+  for (const { key } of driven?.checkpoints ?? []) keys.push(digestOf([keys.at(-1), key]));
   return keys;
 }
 
@@ -55,10 +47,10 @@ export async function fromCheckpoint(
   attempt: (boot: SharedBoot | undefined) => Promise<Execution>,
 ): Promise<Execution> {
   const { journal, test } = session;
-  const points = test.spec.trial === undefined ? [] : checkpointsOf(test.spec.trial);
-  const keys = keysOf(session, points);
-  const commonIndex = points.findLastIndex(({ isCommon }) => isCommon) + 1;
-  const limits = test.spec.trial && chainLimitsOf(keptBytesOf(test.spec.trial));
+  const { driver }: DrivenTest = test;
+  const keys = keysOf(session, driver?.boot);
+  const commonIndex = (driver?.boot.checkpoints ?? []).findLastIndex(({ isCommon }) => isCommon) + 1;
+  const limits = driver && chainLimitsOf(driver.boot.keptBytes);
   const refusals = new Map<string, string>();
   for (let variant = 0, attempts = 0; ; attempts++) {
     const isShared = variant < variantsMax;
@@ -68,7 +60,7 @@ export async function fromCheckpoint(
         `the boots of ${test.spec.target} differ although they have the same seed, so each run boots again: its plan, setUp, and prepare must not keep state between runs, and no other command may create stores in the working folder meanwhile`,
       );
     }
-    // A chain cannot be made without playing it back, or if it does not fit into the memory. A trial does not have to repeat exactly.
+    // A chain cannot be made without playing it back, or if it does not fit into the memory. A driven run does not have to repeat exactly.
     if (chain.length > 1 && (!isShared || attempts >= chainAttemptsMax)) return attempt(undefined);
     try {
       const execution = await attempt(new SharedBoot(await routeAlong(chain, commonIndex), refusals));

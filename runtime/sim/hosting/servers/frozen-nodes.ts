@@ -1,4 +1,4 @@
-/** Stops the programs of nodes while a trial skips time. */
+/** Stops the programs of nodes while a driver skips time. */
 
 import type { World } from '../../machine/world.ts';
 

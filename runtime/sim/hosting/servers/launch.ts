@@ -6,20 +6,16 @@ import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { type NodeCommand, nodeCommandOf, scriptCommandOf } from '../../../../harness/systems/node-command.ts';
 import type { NodePlan } from '../../../../harness/systems/server-definition.ts';
-import { refuseGeneratedModule } from '../../../../races/harvest/generated-files.ts';
 import { filesToWrite } from '../../../servers/planned-files.ts';
 import { user } from '../../machine/facts.ts';
+import type { ModuleCheck } from '../../machine/incarnation.ts';
 import { settingsOf } from '../../nodejs/programs/node-options.ts';
 import type { Launch } from '../../nodejs/programs/program.ts';
 import { commandOfScript, type Environment } from '../../nodejs/programs/scripts.ts';
 import { resolveFile } from '../../nodejs/programs/sources.ts';
 
 /** Finds the program on this machine. A plan for a container names paths in its image, which its build context has. */
-export function launchOf(
-  id: string,
-  plan: NodePlan,
-  generatedFiles: ReadonlySet<string> = new Set(),
-): Omit<Launch, 'output' | 'exited'> {
+export function launchOf(id: string, plan: NodePlan, checkModule?: ModuleCheck): Omit<Launch, 'output' | 'exited'> {
   const { image, workingFolder, entrypoint = [], command = [] } = plan;
   const words = [...entrypoint, ...command];
   const context = image !== undefined && 'dockerfile' in image ? (image.context ?? dirname(image.dockerfile)) : [];
@@ -29,7 +25,7 @@ export function launchOf(
   for (const cwd of folders) {
     const wanted = resolve(cwd, inImage ? parsed.file.slice(workingFolder.length + 1) : parsed.file);
     const file = tryToResolve(wanted);
-    refuseGeneratedModule(generatedFiles, { id: wanted, from: wanted, realFile: file });
+    checkModule?.({ id: wanted, from: wanted, realFile: file });
     if (file === undefined) continue;
     const defaults = { HOSTNAME: id, HOME: user.home, PATH: '/usr/bin:/bin' };
     const read = (path: string): string | undefined =>

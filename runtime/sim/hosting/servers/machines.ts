@@ -8,9 +8,6 @@ import { databaseOfNode, descriptorOfKind } from '../../../../harness/systems/da
 import { hasDistinctPorts, sharesLocalhost } from '../../../../harness/systems/localhost.ts';
 import { mainPortOf, type NodePlan, type ServerDefinition } from '../../../../harness/systems/server-definition.ts';
 import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
-import { withAdapters } from '../../../../races/harvest/adapter-files.ts';
-import { followSuite, suiteHostsOf } from '../../../../races/harvest/server/harvest-network.ts';
-import { bytecodeFolderOf, readHarvestOutputs } from '../../../../races/harvest/stored-harvest.ts';
 import { needsDiskModel } from '../../../disk/node-disk.ts';
 import { LineSplitter } from '../../../host/wire.ts';
 import type { StartClient } from '../../../os/start-client.ts';
@@ -25,11 +22,10 @@ import { NativeDisk } from '../../linux/files/disk.ts';
 import { kernelsOf } from '../../linux/kernel.ts';
 import { needsSupervisor } from '../../linux/launch.ts';
 import { Failpoints } from '../../machine/failpoints.ts';
-import type { SimulatedDisk } from '../../machine/files/simulated-disk.ts';
 import { Machine } from '../../machine/incarnation.ts';
 import { type Links, linksOf } from '../../machine/network/links.ts';
 import { sharedLocalhostOf } from '../../machine/network/shared-localhost.ts';
-import { stackTagSwitch, withStackTags } from '../../machine/recording/stack-tags.ts';
+import { stackTagSwitch } from '../../machine/recording/stack-tags.ts';
 import { runAs } from '../../machine/running.ts';
 import type { World } from '../../machine/world.ts';
 import { offload } from '../../nodejs/apis/thread-pool.ts';
@@ -43,6 +39,7 @@ import { ClientPrograms } from './client-programs.ts';
 import { listeningPortsOf } from './port-hints.ts';
 import { SimulatedSandbox } from './sandbox.ts';
 import { simulatedScope } from './scenario-scope.ts';
+import type { DrivenTest, PreparedNode } from './simulation-driver.ts';
 import { restoreSnapshot, unpackVolumes } from './snapshots.ts';
 
 const packetBytes = 1400;
@@ -74,7 +71,7 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
   #addressCount = 0;
   readonly #world: World;
   readonly #machines = new Map<string, Machine>();
-  readonly #test: Test;
+  readonly #test: DrivenTest;
   readonly #system: ServerDefinition;
   /** The disks of the nodes that have loaded the code for stack tags. */
   readonly #taggingDisks: NativeDisk[] = [];
@@ -104,8 +101,7 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
     const machine = new Machine(this.#world, id, this.#nextAddress(), this.attachments.get(id));
     const { address } = machine;
     this.#machines.set(id, machine);
-    this.network.add(machine, [...hostNames, ...suiteHostsOf(machine, this.#test, this.#system)]);
-    followSuite(machine, this.#test, this.#system);
+    this.network.add(machine, [...hostNames, ...(this.#test.driver?.connect(machine, this.#system) ?? [])]);
     this.#shareLocalhost(machine);
     const identityPorts = Object.fromEntries(ports.map((port) => [port, port]));
     return { address, host: address, ports: identityPorts, ended: new Promise(() => {}), run: noPod, feed: noPod };
@@ -154,26 +150,15 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
     disk.disk.model = diskModelOf(this.#test.spec);
     disk.keepsAllFiles = plan.keepsAllFiles === true;
     disk.tracksData = disk.keepsAllFiles || (isClusterMember(this.#test, id) && plan.initialize === undefined);
-    const { trial } = this.#test.spec;
+    const { driver } = this.#test;
+    const prepared: PreparedNode = driver?.prepareNode(disk, plan, this.#system) ?? { plan };
+    if (prepared.hasStackTags && disk instanceof NativeDisk) this.#taggingDisks.push(disk);
+    let latest = sandboxFor(prepared.plan);
+    for (const { path, bytes, mode } of prepared.files ?? []) disk.writeDurably(path, bytes, mode);
     const database = databaseOfNode(this.#system, id);
-    const { pollsOwnStat, hasUnusedFiles } = database === undefined ? {} : descriptorOfKind(database);
-    // A container also runs scripts, which may need the file.
-    if (trial !== undefined && pollsOwnStat && plan.container === undefined && disk instanceof NativeDisk)
-      disk.kernel.hidesOwnStat = true;
-    const harvest = trial?.source.kind === 'harvest' ? trial.source : undefined;
-    const outputs = harvest && runAs(undefined, () => readHarvestOutputs(harvest.folder));
-    const generated = (database === undefined && plan.container === undefined && outputs?.files) || [];
-    machine.generatedFiles = new Set(generated.map(({ path }) => path));
-    machine.suiteBytecode = harvest && bytecodeFolderOf(harvest.folder);
-    // A harvest loads the adapters for Python and Ruby anyway.
-    const canTag = disk instanceof NativeDisk && (trial?.loadsStackTags || harvest) && database === undefined;
-    if (canTag) this.#taggingDisks.push(disk);
-    const tagged = canTag && trial?.loadsStackTags ? withStackTags(plan) : plan;
-    let latest = sandboxFor(canTag ? withAdapters(tagged, { FTEST_STACK_TAGS: stackTagSwitch }) : plan);
-    for (const { path, bytes, mode } of generated) (disk as SimulatedDisk).writeDurably(path, bytes, mode);
     // The programs of a container cannot see that shared files have other inode numbers in each command.
-    const mayShare = trial ?? (plan.container && specOptions(this.#test.spec).bootSeed !== undefined);
-    const sharesVolumes = mayShare && hasUnusedFiles;
+    const mayShare = driver ?? (plan.container && specOptions(this.#test.spec).bootSeed !== undefined);
+    const sharesVolumes = mayShare && database && descriptorOfKind(database).hasUnusedFiles;
     const imageFolder = sharesVolumes ? this.#world.stateOf(kernelsOf).imageFolder : undefined;
     return {
       sandbox: latest.sandbox,
@@ -186,7 +171,7 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
       listeningPorts: async () => listeningPortsOf(machine),
       source: () => latest.first.file,
       async initialize() {
-        const migrated = plan.preparation?.migrate && outputs?.migrated.get(id);
+        const migrated = plan.preparation?.migrate && prepared.migrated;
         if (migrated !== undefined && disk instanceof NativeDisk) {
           unpackVolumes(disk, plan, migrated, imageFolder);
           return migrated.prepared;

@@ -1,4 +1,4 @@
-/** Shows a trial the programs of a node in one form, whether they are native or run in the Node.js simulator. */
+/** Shows a driver the programs of a node in one form, whether they are native or run in the Node.js simulator. */
 
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { NodePrograms, PendingTimer } from '../../../scenarios/scope.ts';

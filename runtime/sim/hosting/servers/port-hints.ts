@@ -1,8 +1,8 @@
 /** Explains the two usual reasons why a server does not work in the simulator: a wrong port, and a missing database. */
 
 import { allDescriptors, anyTitleOf, databasePorts } from '../../../../harness/systems/databases.ts';
+import type { BoundAddress } from '../../../../harness/systems/reach.ts';
 import type { ServerDefinition } from '../../../../harness/systems/server-definition.ts';
-import type { BoundAddress } from '../../../../races/model/harvest/suite-server.ts';
 import type { ListeningPort } from '../../../servers/wrong-ports.ts';
 import type { Machine } from '../../machine/incarnation.ts';
 import { listenersOf } from '../../machine/network/connection.ts';

@@ -3,8 +3,8 @@
 import { readAudit } from '../../../../application/sql/audit-file.ts';
 import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import {
-  HarvestNotStarted,
   NodeNotReady,
+  ProgramNotStarted,
   RuntimeFailed,
   SetUpFailed,
 } from '../../../../harness/diagnostics/failures.ts';
@@ -18,7 +18,6 @@ import { databaseOfNode } from '../../../../harness/systems/databases.ts';
 import { mainPortOf, type ServerDefinition } from '../../../../harness/systems/server-definition.ts';
 import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
 import type { Op } from '../../../../history/op.ts';
-import { failedStartOf } from '../../../../races/harvest/server/harvest-network.ts';
 import { Observer } from '../../../cluster/observer.ts';
 import type { StackSystem } from '../../../compose/stack.ts';
 import { PodCluster } from '../../../pods/cluster.ts';
@@ -43,13 +42,14 @@ import { intervenerOf } from './interventions.ts';
 import { SimulatedMachines } from './machines.ts';
 import { beginCensus } from './place-census.ts';
 import { listeningHints, missingServerHints } from './port-hints.ts';
+import type { DrivenTest } from './simulation-driver.ts';
 import { siteTriggersOf } from './site-triggers.ts';
 import { SiteWatcher } from './site-watcher.ts';
 
 export async function runServers(session: Session, system: ServerDefinition, world: World): Promise<Execution> {
   const { test, journal, signal } = session;
   const observer = new Observer(journal);
-  const boot = new Boot(world, test.spec);
+  const boot = new Boot(world, test);
   const machines = new SimulatedMachines(world, test, system, boot);
   const hosting =
     system.stack === undefined
@@ -69,7 +69,8 @@ export async function runServers(session: Session, system: ServerDefinition, wor
       if (!program.isAlive) traffic.recorder?.halted(program);
     },
   });
-  const { trial, intervention } = test.spec;
+  const { driver }: DrivenTest = test;
+  const { intervention } = test.spec;
   const intervener =
     intervention &&
     intervenerOf(intervention, {
@@ -80,12 +81,12 @@ export async function runServers(session: Session, system: ServerDefinition, wor
   const watcher = cluster.leaders.replicas.length > 1 ? new ClusterWatcher(cluster) : undefined;
   traffic.onSent = watcher?.sent;
   const listeners = [sites, intervener, watcher].filter((each) => each !== undefined);
-  const isTraced = journal.programSteps !== undefined || trial?.experiment?.isTraced === true;
+  const isTraced = journal.programSteps !== undefined || driver?.isTraced === true;
   if (isTraced || journal.visited !== undefined || cluster.triggers.watchesSites)
     traffic.recorder = new StepRecorder(world, {
       isTraced,
       isScenario: test.scenario !== undefined,
-      isTrial: trial !== undefined,
+      isDriven: driver !== undefined,
       listeners,
     });
   world.onTimer = (program, delayMs) => {
@@ -109,8 +110,7 @@ export async function runServers(session: Session, system: ServerDefinition, wor
     const driven = await withAudit({ test, signal, untilThawed }, audit, hosting.namedNodes, observer, (onOp) => {
       observer.begin();
       world.historyStartNs = world.now;
-      // A trial traces only its experiment.
-      if (trial === undefined) traffic.begin(test.nodeIds, journal.messagesFromMs);
+      if (driver === undefined) traffic.begin(test.nodeIds, journal.messagesFromMs);
       return driveRealTime({
         decider: session.begin(cluster),
         journal: { ...journal, record },
@@ -167,7 +167,7 @@ async function start(
   world: World,
   boot: Boot,
 ): Promise<StartFailure | undefined> {
-  const { nodeIds } = session.test;
+  const { nodeIds, driver }: DrivenTest = session.test;
   const onDatabasesReady = (): void => {
     if (session.tracesStart) world.stateOf(trafficOf).begin(nodeIds, undefined);
   };
@@ -198,8 +198,8 @@ async function start(
       ...unmodelled,
     ].join('\n');
     if (!(error instanceof RuntimeFailed)) throw error;
-    const start = error instanceof NodeNotReady ? failedStartOf(world, error.node, session.test, system) : undefined;
-    if (start !== undefined) throw new HarvestNotStarted(error.message, start);
+    const start = error instanceof NodeNotReady ? driver?.explainFailedStart(world, error.node, system) : undefined;
+    if (start !== undefined) throw new ProgramNotStarted(error.message, { start });
     return startFailureOf(error, session);
   }
 }

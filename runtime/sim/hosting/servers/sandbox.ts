@@ -74,7 +74,7 @@ export class SimulatedSandbox implements Sandbox {
         return program;
       };
     } else {
-      const launch = runAs(undefined, () => launchOf(machine.id, plan, machine.generatedFiles));
+      const launch = runAs(undefined, () => launchOf(machine.id, plan, machine.checkModule));
       this.file = launch.file;
       this.#startProgram = (streams) => new Program(machine, { ...launch, ...streams });
     }

@@ -126,7 +126,7 @@ let checkedSearch: string | undefined;
 /**
  * Called before each run, because files may have changed since the previous one.
  *
- * @param search Identifies the search if the run is a trial of `races`. Its trials are compared, so they need the same data.
+ * @param search Identifies the search if the run is driven. Its runs are compared, so they need the same data.
  */
 export function checkSnapshotsAgain(search?: string): void {
   if (search !== undefined && search === checkedSearch) return;

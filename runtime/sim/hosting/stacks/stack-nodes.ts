@@ -1,6 +1,7 @@
 /** Hosts the services of a Compose stack on simulated machines. */
 
 import type { Test } from '../../../../harness/parts/test.ts';
+import { isDriven } from '../../../../harness/spec/spec.ts';
 import type { NodePlan } from '../../../../harness/systems/server-definition.ts';
 import type { Observer } from '../../../cluster/observer.ts';
 import { attachmentsOf, hostNamesOf } from '../../../compose/networks.ts';
@@ -65,7 +66,7 @@ class SimulatedStack implements StackHost {
 
 export class SimulatedStackNodes extends StackNodes {
   readonly #host: SimulatedStack;
-  readonly #isTrial: boolean;
+  readonly #isDriven: boolean;
   #order: StartOrder | undefined;
 
   constructor(
@@ -80,7 +81,7 @@ export class SimulatedStackNodes extends StackNodes {
     const maker = { proxyIn, proxies, startClient, scenarioScope, sandboxOf: host.sandboxOf.bind(host) };
     super(system, test, maker, host, interrupt);
     this.#host = host;
-    this.#isTrial = test.spec.trial !== undefined;
+    this.#isDriven = isDriven(test.spec);
     machines.attachments = attachmentsOf(system.resolved);
     const ignored = describeIgnoredSettings(system.resolved.project);
     if (ignored !== undefined) host.remarks.push(ignored);
@@ -111,8 +112,8 @@ export class SimulatedStackNodes extends StackNodes {
       ...jobs.map((job) => this.untilStartable(job.id).then(() => job.runToEnd())),
     ]);
     remarks.push(...warnings);
-    // A trial skips whole days, and would take the queries of a health check for background work.
-    if (this.#isTrial) for (const { health } of services.values()) health?.stop();
+    // A driver skips whole days, and would take the queries of a health check for background work.
+    if (this.#isDriven) for (const { health } of services.values()) health?.stop();
     else output.poll(this.closed).catch(() => {});
   }
 }

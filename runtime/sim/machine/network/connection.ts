@@ -10,11 +10,11 @@ import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import type { HalfOpenConnection } from '../../../../harness/results/half-open.ts';
 import { implicitTlsPorts } from '../../../../harness/systems/stand-ins.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
-import type { LoginRewriter } from '../../../../races/harvest/logins/login-rewriters.ts';
 import { isSslRequest } from '../../../protocols/postgres.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import { isClientHello, TlsTerminator } from '../tls/terminator.ts';
 import type { World } from '../world.ts';
+import type { LoginRewriter } from './entrances.ts';
 import type { GatedInbox } from './gated-inbox.ts';
 import { KeepAlive, type KeepAliveSettings } from './keep-alive.ts';
 import { isLoopback, type Links, linksOf, type OneWayLink } from './links.ts';
@@ -100,7 +100,7 @@ export class ConnectionEnd {
   #gated: GatedInbox | undefined;
   /** Sits between the program and the network, if the program speaks TLS to a stand-in or to a database. */
   #terminator: TlsTerminator | undefined;
-  /** Follows the terminator, until the server of a harvest has logged in to a database. */
+  /** Follows the terminator, until the client has logged in at the entrance of a database. */
   #login: LoginRewriter | undefined;
   /** Precedes the inbox once data has arrived. */
   #flow: Flow | undefined;

@@ -4,7 +4,7 @@ import { randomStream } from '../../../../harness/support/random.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import type { World } from '../world.ts';
 import type { Address } from './connection.ts';
-import { harvestedDatabasesOf } from './entrances.ts';
+import { machinesWithEntranceOf } from './entrances.ts';
 import { isLoopback, linksOf } from './links.ts';
 import { type Binding, isLoopbackAlias, type SharedLocalhost, sharedLocalhostOf } from './shared-localhost.ts';
 
@@ -118,9 +118,9 @@ export class Ports<Socket extends BoundSocket> {
     );
   }
 
-  /** A database of a harvest answers at every address, except where the application has a server of its own. */
+  /** A database with an entrance answers at every address, except where the application has a server of its own. */
   #databaseAt({ world, machine }: Incarnation, { address, port }: Address): Machine | undefined {
-    const database = world.stateOf(harvestedDatabasesOf).find(({ entrance }) => entrance!.answersAt(port));
+    const database = world.stateOf(machinesWithEntranceOf).find(({ entrance }) => entrance!.answersAt(port));
     if (database === undefined) return undefined;
     const called = world.stateOf(linksOf).resolve(machine, address);
     const isVacant = called === undefined || (called === machine && this.#at(machine, port).length === 0);

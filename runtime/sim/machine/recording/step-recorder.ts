@@ -69,7 +69,7 @@ export interface RecorderOptions {
   /** Whether the clients' requests are steps too, because the history does not list them. */
   readonly isScenario: boolean;
   /** Whether ftest itself sends those requests. */
-  readonly isTrial?: boolean;
+  readonly isDriven?: boolean;
   readonly listeners: readonly StepListener[];
 }
 
@@ -95,7 +95,7 @@ export class StepRecorder {
   constructor({ harness }: Pick<World, 'harness'>, options: RecorderOptions) {
     this.#harness = harness;
     this.#options = options;
-    this.#origins = new Origins(options.isTrial ? harness : undefined);
+    this.#origins = new Origins(options.isDriven ? harness : undefined);
   }
 
   /** The steps so far, each with the best evidence of its origin. */

@@ -1,5 +1,5 @@
 /**
- * The server's side of TLS 1.3 (RFC 8446) for stand-ins and a harvest's databases. It runs at the client's end of a connection, so that the simulated
+ * The server's side of TLS 1.3 (RFC 8446) for stand-ins and the entrances of databases. It runs at the client's end of a connection, so that the simulated
  * network, holds, and traces see plain requests. It protects nothing. Node's own TLS is asynchronous and uses random numbers
  * that no seed controls, so a native client would not repeat with it.
  */

@@ -5,7 +5,6 @@ import { dirname, extname, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
-import { refuseGeneratedModule } from '../../../../races/harvest/generated-files.ts';
 import { refuse } from '../../machine/escapes.ts';
 import type { Incarnation } from '../../machine/incarnation.ts';
 import { runAs, type Untyped } from '../../machine/running.ts';
@@ -160,7 +159,7 @@ export class Modules {
         realFile = resolveFile(id, from, isImport, packageOf(from) ? undefined : this.#runner.tsconfig);
         return realFile;
       } finally {
-        refuseGeneratedModule(this.#owner.machine.generatedFiles, { id, from, realFile });
+        this.#owner.machine.checkModule?.({ id, from, realFile });
       }
     });
   }
