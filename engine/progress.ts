@@ -4,7 +4,7 @@ import type { Finding } from '../explore/runs/job.ts';
 import type { Progress } from '../explore/runs/progress.ts';
 import { SpecError } from '../harness/diagnostics/bad-input.ts';
 import type { Results } from '../harness/results/results.ts';
-import { type TestSpec } from '../harness/spec/spec.ts';
+import type { TestSpec } from '../harness/spec/spec.ts';
 import type { RaceCounts, RaceFinding } from '../races/model/results.ts';
 import type { ScorecardRow } from '../reports/html/scorecard.ts';
 import type { ProgressSnapshot } from '../reports/terminal/progress.ts';
@@ -15,7 +15,7 @@ import type { JudgedHistory } from './check/check-source.ts';
 import type { RefusedHistory } from './check/checked-history.ts';
 import type { ExploreFinding } from './explore/explore-results.ts';
 import type { ShrunkFinding } from './explore/shrink-finding.ts';
-import type { ReplayedSchedule } from './replay/replay-schedules.ts';
+import type { ReplayedSchedule } from './searches/replayed-file.ts';
 
 /** The first event of a command, sent after its input has been validated. */
 export interface StartEvent {

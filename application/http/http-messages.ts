@@ -46,3 +46,9 @@ export interface Reply {
   /** The number of words and fields, such as `error`, with which a page or a body may report a refusal. It only adds a hint. @internal */
   readonly complaints?: number;
 }
+
+/**
+ * The place of a request in a test: the number of requests up to it that may write, and the number of others since the last
+ * of those. It stays the same if an earlier part of the test polls more often.
+ */
+export type Position = readonly [unsafe: number, safe: number];

@@ -1,4 +1,4 @@
-/** PostgreSQL's own parser. It is WebAssembly that takes a tenth of a second to load, so only explanations and `races` load it. */
+/** PostgreSQL's own parser. It is WebAssembly that takes a tenth of a second to load, so only explanations and driven runs load it. */
 
 import type { ParseResult } from 'libpg-query';
 import type { SqlProtocol } from '../../harness/recording/database-protocol.ts';

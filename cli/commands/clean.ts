@@ -1,10 +1,12 @@
 import { clean, type RemovedCounts } from '../../engine/machine/clean.ts';
 import type { Options } from '../../engine/options/table.ts';
 import { displayList, plural } from '../../history/display.ts';
+import { removeHarvests } from '../../races/harvest/stored-harvest.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { printJson } from '../terminal/output.ts';
 
 export async function cleanCommand({ run, json }: Options<'clean'>): Promise<ExitCode> {
+  if (run === undefined) await removeHarvests();
   const { removed, isDockerForbidden, error } = await clean(run);
   if (removed !== undefined && json) printJson(removed);
   else if (removed !== undefined) process.stdout.write(`removed ${describe(removed)}\n`);

@@ -1,14 +1,13 @@
-/** `ftest open`: shows the report of a run. */
+/** `ftest open`: shows the report of a run or a search. */
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Options } from '../../engine/options/table.ts';
+import { openSearch } from '../../engine/searches/stored-search.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { readSearch } from '../../races/report/stored-search.ts';
-import { isStoredSearch, isStoredSuite, readRun } from '../../reports/store/recorded-run.ts';
+import { readRun } from '../../reports/store/recorded-run.ts';
 import { StoredRuns } from '../../reports/store/stored-runs.ts';
-import { readSuiteSearch } from '../../suite/report/stored-suite.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { showPage } from '../terminal/show-page.ts';
 
@@ -17,8 +16,7 @@ export async function openCommand(run: string | undefined, { store }: Options<'o
   if (runFolder === undefined) {
     throw BadInput.notARun(`${store} contains no runs: pass a run's folder, or select another store with --store`);
   }
-  const read = isStoredSuite(runFolder) ? readSuiteSearch : isStoredSearch(runFolder) ? readSearch : readRun;
-  const { path } = read(runFolder);
+  const { path } = (await openSearch(runFolder)) ?? readRun(runFolder);
   const report = join(path, 'index.html');
   if (!existsSync(report)) {
     throw BadInput.fileAccess(`${runFolder} has no index.html: create it with ${asTyped(`ftest report ${runFolder}`)}`);
@@ -31,6 +29,6 @@ export async function openCommand(run: string | undefined, { store }: Options<'o
 async function latestIn(store: string): Promise<string | undefined> {
   const link = join(store, 'latest');
   if (existsSync(link)) return link;
-  const [newest] = await new StoredRuns(store).list();
+  const [newest] = await new StoredRuns(store, openSearch).list();
   return newest && join(store, newest.name);
 }

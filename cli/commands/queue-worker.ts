@@ -1,4 +1,5 @@
 /** Takes blocks of work from a queue and runs them on this machine's threads. */
+
 import { once } from 'node:events';
 import { availableParallelism, hostname } from 'node:os';
 import { findConfig } from '../../engine/config/config.ts';
@@ -25,6 +26,7 @@ import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { plural } from '../../history/display.ts';
 import { startTrialPool, TrialPools } from '../../races/command/trial-pools.ts';
 import type { BuiltSuite } from '../../suite/command/built-suite.ts';
+import { refusalOfTest } from '../../suite/command/queued-tests.ts';
 
 /** A block is handed to another worker if its lock is not renewed within this time. */
 const lockMs = 10_000;
@@ -148,7 +150,7 @@ function createBlockRunner(
   return {
     /** Runs a block and returns its packed results. Throws if the block must be rejected. */
     async run(block: Block): Promise<string> {
-      const refusal = refusalOf(block, registry, paths, runtime, suite);
+      const refusal = refusalOf(block, registry, paths, runtime, (test) => refusalOfTest(test, suite));
       if (refusal !== undefined) throw new Error(refusal);
       const replies: WorkerReply<unknown>[] = [];
       for (const request of block.requests) replies.push(await answer(request, block));

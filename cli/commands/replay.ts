@@ -1,7 +1,8 @@
 import type { Validity } from '../../checkers/checker.ts';
 import type { GivenOptions } from '../../engine/options/table.ts';
 import { type ReplayResults, replay } from '../../engine/replay/replay.ts';
-import type { ReplayedSchedule, ReplayedSchedules } from '../../engine/replay/replay-schedules.ts';
+import type { ReplayedSchedules } from '../../engine/replay/replay-schedules.ts';
+import type { ReplayedSchedule } from '../../engine/searches/replayed-file.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { processorNameOf } from '../../harness/systems/native-platform.ts';
 import { displayText, plural, wrap } from '../../history/display.ts';

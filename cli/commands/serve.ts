@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import type { Options } from '../../engine/options/table.ts';
+import { openSearch } from '../../engine/searches/stored-search.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { createStoreServer } from '../../reports/server/store-server.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
@@ -11,7 +12,7 @@ import { onInterrupt } from '../terminal/interrupt.ts';
 
 export async function serveCommand({ store, port }: Options<'serve'>): Promise<ExitCode> {
   if (!existsSync(store)) throw BadInput.fileAccess(`${store} does not exist: select a store with --store`);
-  const server = createStoreServer(store);
+  const server = createStoreServer(store, openSearch);
   const interrupt = onInterrupt(() => {});
   try {
     server.listen(port, '127.0.0.1');

@@ -186,11 +186,13 @@ const without = (elsewhere) => ({
 
 /** Includes run-script.ts and all that a simulation may import, but no other command, runtime, or config file. */
 const onlyRun = without(
-  /^(cli\/commands\/|runtime\/(?!sim\/(?:timed|any-order|linux\/checkpoint)\/)|engine\/queue\/|(?:races|suite)\/|index\.ts)/,
+  /^(cli\/commands\/|runtime\/(?!sim\/(?:timed|any-order|linux\/checkpoint)\/)|engine\/queue\/|(?:races|suite)\/|engine\/config\/cluster-target)/,
 );
 
 /** Includes all that the simulator's thread may import for a built-in server. */
-const onlySimulator = without(/^(runtime\/(?:real|compose)\/|engine\/inputs\/image-finder|races\/|index\.ts)/);
+const onlySimulator = without(
+  /^(runtime\/(?:real|compose)\/|engine\/(?:inputs\/image-finder|config\/cluster-target)|races\/)/,
+);
 
 /** Builds the `ftest` command as CommonJS too, because Node then starts without its loader of ES modules. */
 async function buildLauncher() {

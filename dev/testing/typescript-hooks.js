@@ -8,6 +8,9 @@ import { transform, version } from 'esbuild';
 const cache = fileURLToPath(new URL('../../node_modules/.cache/ftest-tests', import.meta.url));
 mkdirSync(cache, { recursive: true });
 
+const configLoader = new URL('../../engine/config/config.ts', import.meta.url).href;
+const library = new URL('../../index.ts', import.meta.url).href;
+
 export async function load(url, context, nextLoad) {
   const [, loader] = /^file:.*\.(tsx?)(?:\?.*)?$/.exec(url) ?? [];
   if (loader === undefined) return nextLoad(url, context);
@@ -36,6 +39,9 @@ export async function load(url, context, nextLoad) {
 
 /** Node's own resolution reads the file system several times for each import, and the sources have thousands. */
 export function resolve(specifier, context, nextResolve) {
+  // A config file must get the same copy of ftest as the sources that load it.
+  if (specifier === 'ftest' && context.parentURL === configLoader)
+    return { url: library, format: 'module', shortCircuit: true };
   if (!/^\.\.?\/.*\.tsx?$/.test(specifier)) return nextResolve(specifier, context);
   return { url: new URL(specifier, context.parentURL).href, format: 'module', shortCircuit: true };
 }

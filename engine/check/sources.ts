@@ -4,8 +4,9 @@ import { type Dirent, existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { isClientFolder, operationFilesIn, reportOf } from '../../history/formats/etcd/report.ts';
-import { isStoredSearch, NotARun, type RecordedRun, readRun } from '../../reports/store/recorded-run.ts';
+import { NotARun, type RecordedRun, readRun } from '../../reports/store/recorded-run.ts';
 import { exampleHint } from '../example-hint.ts';
+import { searchKindOf } from '../search-kinds.ts';
 
 /** One history to check. */
 export interface Source {
@@ -41,7 +42,7 @@ export function sourcesOf(path: string): readonly Source[] {
     );
   }
   if (!stat.isDirectory()) return [{ name: path, input: path, found: false }];
-  const sources = isStoredSearch(path) ? [runIn(path, false)] : sourcesWithin(path);
+  const sources = searchKindOf(path) ? [runIn(path, false)] : sourcesWithin(path);
   if (sources.length > 0) return sources;
   throw BadInput.fileAccess(`${path} is empty: expected histories, or a run with a test.json`);
 }
@@ -60,7 +61,7 @@ function sourcesWithin(root: string): readonly Source[] {
   for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
     if (!('path' in next)) sources.push(next);
     else if (existsSync(join(next.path, 'test.json'))) sources.push(runIn(next.path, next.path !== root));
-    else if (!isStoredSearch(next.path)) for (const item of contentsOf(next).toReversed()) stack.push(item);
+    else if (!searchKindOf(next.path)) for (const item of contentsOf(next).toReversed()) stack.push(item);
   }
   return sources;
 }

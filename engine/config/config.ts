@@ -92,7 +92,7 @@ async function load(path: string): Promise<LoadedConfig> {
     );
   }
   const defaultExport = isClusterFile(path)
-    ? { targets: [(await publicModule()).loadClusterFile(path)] }
+    ? { targets: [(await import('./cluster-target.ts')).loadClusterFile(path)] }
     : await evaluate(path);
   if (defaultExport === undefined) {
     throw BadInput.invalidDefinition(
@@ -110,8 +110,8 @@ async function load(path: string): Promise<LoadedConfig> {
   }
 }
 
-/** Loads what a config file gets when it imports 'ftest'. */
-export const publicModule = (): Promise<typeof import('../../index.ts')> => import('../../index.ts');
+/** Loads what a config file gets when it imports 'ftest'. Node resolves a package's own name to the running copy. */
+export const publicModule = (): Promise<object> => import('ftest');
 
 /** Evaluates the file and returns its default export. Its imports of 'ftest' resolve to the running copy. */
 async function evaluate(path: string): Promise<unknown> {

@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type Docker from 'dockerode';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { indexTargets } from '../../harness/systems/target-kind.ts';
-import { removeHarvests } from '../../races/harvest/stored-harvest.ts';
 import { removeUnpackedImages } from '../../runtime/images/image-cache.ts';
 import { findProgram } from '../../runtime/installed.ts';
 import { isOrphan, runLabel } from '../../runtime/os/labels.ts';
@@ -43,7 +42,7 @@ export async function clean(run: string | undefined): Promise<CleanResult> {
   // Disks come first, because a process that waits for a hanging disk cannot be removed.
   const disks = await removeDisks((labels) => (run === undefined ? isOrphan(labels) : labels[runLabel] === run));
   const folders = disks + (run === undefined ? await removeOrphans() : Number(await removeRun(run)));
-  if (run === undefined) await Promise.all([removeInitialData(), removeHarvests(), removeUnpackedImages()]);
+  if (run === undefined) await Promise.all([removeInitialData(), removeUnpackedImages()]);
   const hasDocker = ['docker', 'docker.exe'].some(findProgram) || process.env.DOCKER_HOST !== undefined;
   try {
     return {

@@ -12,8 +12,6 @@ import type { Registry } from '../../harness/run/resolved-test.ts';
 import type { WorkerReply } from '../../harness/run/worker-pool.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import type { BuiltSuite } from '../../suite/command/built-suite.ts';
-import { refusalOfTest } from '../../suite/command/queued-tests.ts';
 import type { QueuedTest, TestOutcome } from '../../suite/model/test-run.ts';
 import { optionsOf } from '../options/table.ts';
 import { build, version } from '../version.ts';
@@ -115,7 +113,7 @@ export function refusalOf(
   { targets }: Registry,
   paths: WorkerPaths,
   runtime?: string,
-  suite?: BuiltSuite,
+  refusalOfTest: (test: QueuedTest) => string | undefined = () => 'a worker runs no tests',
 ): string | undefined {
   const { ftest, task, usesConfig, requests } = block;
   if (ftest !== version) {
@@ -132,7 +130,7 @@ export function refusalOf(
     return 'the test uses a config file, but a worker has none: start it with --config';
   for (const request of requests) {
     if ('run' in request) {
-      const reason = refusalOfTest(request, suite);
+      const reason = refusalOfTest(request);
       if (reason !== undefined) return reason;
       continue;
     }

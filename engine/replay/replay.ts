@@ -23,22 +23,21 @@ import type { Op } from '../../history/op.ts';
 import { readHistory } from '../../history/read.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
-import { isFindingFile } from '../../races/command/finding-file.ts';
 import { type ClusterExplanation, clusterExplanationOf } from '../../reports/cluster/cluster-facts.ts';
-import { isStoredSearch, isStoredSuite, type RecordedRun, readInputs } from '../../reports/store/recorded-run.ts';
+import { type RecordedRun, readInputs } from '../../reports/store/recorded-run.ts';
 import { changedInputsOf } from '../../runtime/sim/hosting/run-inputs.ts';
-import { isSuiteFindingFile } from '../../suite/command/finding-file.ts';
-import type { ReplayFailure } from '../../suite/command/replay-failures.ts';
 import { imageDigestsIn } from '../inputs/test-images.ts';
 import { readOptions } from '../options/read-options.ts';
-import type { GivenOptions } from '../options/table.ts';
 import { type Controls, splitControls } from '../progress.ts';
 import { filesBelow } from '../runs/files-below.ts';
 import { perform } from '../runs/perform.ts';
 import { scheduledTestOf } from '../runs/run-schedule.ts';
+import { searchKindOf } from '../search-kinds.ts';
+import type { ReplayFinding } from '../searches/search-kind.ts';
 import { withRestartsOfSpec } from '../simulator/restarts.ts';
 import { openRun, requiredPath, type StoredRunInput, type Subject, withGivenCommand } from '../spec/parts.ts';
 import { build, version } from '../version.ts';
+import { loadKinds, withReplays } from './finding-replays.ts';
 import { prepareSchedule, type Replayable, type ReplayedSchedules, replaySchedules } from './replay-schedules.ts';
 
 /** The first line that differs. A side is null if its history has already ended. */
@@ -123,19 +122,10 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   const { config, runs, programDir, inspect, stopAtMs, port } = options;
   const parts = { target, workload, nemesis };
   const schedules = existsSync(requiredPath(path)) ? filesBelow(path, /\.ya?ml$/) : [];
-  if (schedules.length === 0 && (isStoredSearch(path) || isStoredSuite(path))) {
-    const kind = isStoredSearch(path) ? 'a search for races' : 'a search of a suite';
-    throw BadInput.notARun(`${path} is ${kind} without findings, so there is nothing to replay`);
-  }
-  const raceFiles = schedules.filter(isFindingFile);
-  const suiteFiles = schedules.filter(isSuiteFindingFile);
-  checkOptionsApply(options, raceFiles.length, schedules.length);
-  if (options.suite !== undefined && suiteFiles.length === 0)
-    throw existsSync(path)
-      ? BadInput.conflict(`${path} has no finding of a suite: specify such a file, or remove --suite`)
-      : BadInput.notARun(`${path} does not exist; specify a finding's file, or a folder of such files`);
-  if (programDir !== undefined && suiteFiles.length > 0)
-    throw BadInput.conflict('--program-dir does not apply to findings of a suite: remove it');
+  const emptySearch = schedules.length === 0 ? searchKindOf(path) : undefined;
+  if (emptySearch !== undefined)
+    throw BadInput.notARun(`${path} is ${emptySearch.title} without findings, so there is nothing to replay`);
+  const kinds = await loadKinds(schedules, { path, options, parts, session });
   if (!inspect && (stopAtMs ?? port) !== undefined) throw BadInput.invalidValue('--stop-at and --port need --inspect');
   if (inspect && schedules.length > 0) throw notInspectable(path);
   if (inspect && programDir !== undefined)
@@ -143,28 +133,16 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   debugging.isOn = inspect === true;
   const withCommand = (subject: Subject): Subject => ({ ...subject, spec: withGivenCommand(subject.spec, options) });
   if (schedules.length > 0) {
-    const replayableOf = (file: string, replayFailure?: ReplayFailure): Replayable => {
-      if (suiteFiles.includes(file)) return { file, replay: () => replayFailure!(file) };
-      return raceFiles.includes(file)
-        ? {
-            file,
-            replay: async () =>
-              (await import('../../races/command/replay-race.ts')).replayRace(file, options, parts, session),
-          }
-        : { file, prepare: () => prepareSchedule(file, config, parts, programDir).then(withCommand) };
-    };
-    const replayAll = (replayFailure?: ReplayFailure): Promise<ReplayedSchedules> =>
+    const replayableOf = (file: string, replay: ReplayFinding | undefined): Replayable =>
+      replay === undefined
+        ? { file, prepare: () => prepareSchedule(file, config, parts, programDir).then(withCommand) }
+        : { file, replay: () => replay(file) };
+    return withReplays(kinds, (replays) =>
       replaySchedules(
-        schedules.map((file) => replayableOf(file, replayFailure)),
+        schedules.map((file) => replayableOf(file, replays.get(file))),
         runs,
         session,
-      );
-    if (suiteFiles.length === 0) return replayAll();
-    return (await import('../../suite/command/replay-failures.ts')).withSuiteReplays(
-      suiteFiles,
-      options,
-      session,
-      replayAll,
+      ),
     );
   }
   const { run, ...subject } = await openRun(path, config, parts, checkReplayable);
@@ -232,14 +210,6 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
         servers: { recorded: versionsOf(run.results.servers), replaying: versionsOf(servers) },
       }),
   };
-}
-
-/** Rejects an option that some file would silently ignore, although it changes what is tested. */
-function checkOptionsApply({ runtime, programDir }: GivenOptions<'replay'>, raceFiles: number, allFiles: number): void {
-  if (runtime !== undefined && (raceFiles === 0 || raceFiles < allFiles))
-    throw BadInput.conflict('--runtime applies only to findings of races: remove it, or replay only such files');
-  if (programDir !== undefined && raceFiles > 0)
-    throw BadInput.conflict('--program-dir does not apply to findings of races: remove it');
 }
 
 const describedChangesMax = 10;

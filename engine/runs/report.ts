@@ -1,22 +1,18 @@
-/** `report`: renders the reports of a stored run again. */
+/** `report`: renders the reports of a stored run or search again. */
 
 import { join } from 'node:path';
-import { loadSqlParser } from '../../application/sql/sql-parser.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { readHistory } from '../../history/read.ts';
-import { renderRacesJunit } from '../../races/report/races-junit.ts';
-import { readSearch } from '../../races/report/stored-search.ts';
 import { renderJunit } from '../../reports/ci/junit.ts';
 import { withHeadline } from '../../reports/explain/headline.ts';
 import { readNodeLogs } from '../../reports/html/node-logs.ts';
-import { isStoredSearch, isStoredSuite, readRun } from '../../reports/store/recorded-run.ts';
+import { readRun } from '../../reports/store/recorded-run.ts';
 import { rewriteReports } from '../../reports/store/store.ts';
 import { loadSteps } from '../../reports/store/stored-steps.ts';
-import { readSuiteSearch } from '../../suite/report/stored-suite.ts';
-import { renderSuiteJunit } from '../../suite/report/suite-junit.ts';
 import { readOptions } from '../options/read-options.ts';
 import { type Controls, splitControls } from '../progress.ts';
+import { openSearch } from '../searches/stored-search.ts';
 import { requiredPath } from '../spec/parts.ts';
 
 /** The options of `ftest report`. */
@@ -37,8 +33,8 @@ export interface ReportResults {
 export async function report(input: ReportOptions): Promise<ReportResults> {
   const [{ emit, signal }, { run: path, ...fields }] = splitControls(input);
   const { source = true } = readOptions('report', fields, ['run']);
-  if (isStoredSearch(requiredPath(path))) return reportSearch(path, source);
-  if (isStoredSuite(path)) return reportSuite(path);
+  const search = await openSearch(requiredPath(path));
+  if (search !== undefined) return rewrite(search, await search.renderPage({ source }), search.renderJunit());
   const run = readRun(path);
   const { results: stored, spec, historyPath, messages } = run;
   if (stored === undefined) {
@@ -52,27 +48,10 @@ export async function report(input: ReportOptions): Promise<ReportResults> {
   const results = withHeadline(stored, history);
   const steps = { ...(await loadSteps(run.path)), ...(!source && { excerpts: {} }) };
   const html = renderHtml({ results, spec, history, messages, ...steps, logs: readNodeLogs(run.path) });
-  return {
-    report: rewriteReports(run, { html, junit: renderJunit([{ results, spec }]) }),
-    junit: join(run.path, 'junit.xml'),
-  };
+  return rewrite(run, html, renderJunit([{ results, spec }]));
 }
 
-async function reportSearch(path: string, source: boolean): Promise<ReportResults> {
-  const search = { ...readSearch(path), ...(!source && { excerpts: {} }) };
-  await loadSqlParser();
-  const { renderRacesPage } = await import('../../races/report/races-page.ts');
-  return {
-    report: rewriteReports(search, { html: renderRacesPage(search), junit: renderRacesJunit(search.results) }),
-    junit: join(search.path, 'junit.xml'),
-  };
-}
-
-async function reportSuite(path: string): Promise<ReportResults> {
-  const search = readSuiteSearch(path);
-  const { renderSuitePage } = await import('../../suite/report/suite-page.ts');
-  return {
-    report: rewriteReports(search, { html: renderSuitePage(search), junit: renderSuiteJunit(search.results) }),
-    junit: join(search.path, 'junit.xml'),
-  };
-}
+const rewrite = (stored: { readonly path: string }, html: string, junit: string): ReportResults => ({
+  report: rewriteReports(stored, { html, junit }),
+  junit: join(stored.path, 'junit.xml'),
+});

@@ -10,7 +10,7 @@ type RunSpec = (spec: TestSpec) => Promise<Results | undefined>;
 export class RunSeries {
   readonly #first: TestSpec;
   #firstRun: Promise<Results | undefined> | undefined;
-  #trial: Promise<Results | undefined> | undefined;
+  #firstShared: Promise<Results | undefined> | undefined;
   #plan: BootPlan | undefined;
 
   /** @param first The first run of the whole test, so that all shards make the same decision. */
@@ -28,9 +28,9 @@ export class RunSeries {
     if (seed === this.#first.seed || first === undefined) return first;
     // The caller must learn of the first run before it learns of one that was skipped.
     if (isOver(first)) return setImmediate(undefined);
-    this.#trial ??= this.#tryPlan(bootPlanOf(first.cost), run);
-    const trial = await this.#trial;
-    return trial?.seed === seed ? trial : run(this.specOf(seed));
+    this.#firstShared ??= this.#tryPlan(bootPlanOf(first.cost), run);
+    const firstShared = await this.#firstShared;
+    return firstShared?.seed === seed ? firstShared : run(this.specOf(seed));
   }
 
   /** A Node.js program may not start under the supervisor, for example if its plan has the paths of a container. */

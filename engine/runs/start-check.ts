@@ -1,5 +1,5 @@
 /**
- * Starts an application without faults, and sends it one request. A run ends at its first failure, so the trial works around
+ * Starts an application without faults, and sends it one request. A run ends at its first failure, so the check works around
  * each failure and starts again, to find the obstacles behind it.
  */
 
@@ -140,7 +140,7 @@ export class TrialStart {
 
   #add(part: Obstacle['part'], message: string): void {
     const hasIdleNode = this.#idleNodes.size > 0;
-    // These errors may come from a workaround, and the next trial reports them if they remain.
+    // These errors may come from a workaround, and the next attempt reports them if they remain.
     if (this.#skipsMigrations && /(?:relation|table) \S+ does(?: not|n't) exist/i.test(message)) return;
     if (hasIdleNode && /(?:ECONNREFUSED|Connection refused)/i.test(message) && !message.includes('localhost')) return;
     this.#obstacles.push({ part, message, variables: [...this.#variables] });

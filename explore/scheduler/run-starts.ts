@@ -39,7 +39,7 @@ export class RunStarts {
   shared(spec: TestSpec, before: number, mayBootAlone: boolean): TestSpec {
     const { boots } = this;
     const paced = this.#paced(spec);
-    const sized = boots.isTrialDue ? withCommonSize(paced, this.#space) : paced;
+    const sized = boots.isFirstSharedRunDue ? withCommonSize(paced, this.#space) : paced;
     const stretched = this.#warmUp.stretched(sized, this.#space.fixed);
     return this.#warmUp.appliedTo(boots.withBoot(this.#random, stretched, before, mayBootAlone));
   }
@@ -75,7 +75,7 @@ export class RunStarts {
     const space = this.#corpus.observedIn(this.#space);
     if (!space.isReplicated || whyLoadIsFixed(space) !== undefined) return spec;
     // A cost model trims runs by their cost instead, and idle Node.js programs cost little.
-    const shortens = boots.costs === undefined && !boots.hasNodejs && !boots.isTrialDue;
+    const shortens = boots.costs === undefined && !boots.hasNodejs && !boots.isFirstSharedRunDue;
     return pace.withFailoverTime(shortens ? pace.shortened(spec) : spec);
   }
 }

@@ -25,7 +25,7 @@ interface Series {
 
 export class SharedBoots {
   readonly #space: SearchSpace;
-  #stage: 'first run' | 'trial' | 'decided' = 'first run';
+  #stage: 'first run' | 'first shared run' | 'decided' = 'first run';
   #plan: BootPlan | undefined;
   /** Whether each scenario has a `prepare` that runs may share, as far as one has shown. */
   readonly #fixedPrepares = new Map<string, boolean>();
@@ -38,8 +38,8 @@ export class SharedBoots {
   }
 
   /** Whether the next run is the first from a checkpoint, and no other may be planned before its report. */
-  get isTrialDue(): boolean {
-    return this.#stage === 'trial';
+  get isFirstSharedRunDue(): boolean {
+    return this.#stage === 'first shared run';
   }
 
   get plan(): BootPlan | undefined {
@@ -72,8 +72,8 @@ export class SharedBoots {
       const plan = this.#space.hasCheckpoints ? bootPlanOf(cost) : undefined;
       // Only the simulator for Node.js measures the coverage of code.
       this.#plan = plan?.bootSupervised && this.#space.coveredPackages !== undefined ? undefined : plan;
-      this.#stage = this.#plan === undefined ? 'decided' : 'trial';
-    } else if (this.#stage === 'trial' && specOptions(spec).bootSeed !== undefined) {
+      this.#stage = this.#plan === undefined ? 'decided' : 'first shared run';
+    } else if (this.#stage === 'first shared run' && specOptions(spec).bootSeed !== undefined) {
       // A Node.js program may not start under the supervisor, for example if its plan has the paths of a container.
       if (cost === undefined) this.#plan = undefined;
       else this.#costs = new CostModel(spec, cost, report);

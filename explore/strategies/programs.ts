@@ -59,9 +59,9 @@ export class ProgramPortfolio implements Portfolio {
     const { boots, periods } = this.context.starts;
     const needsRecording = this.#aiming.whyUnavailable === undefined || periods !== undefined;
     const isFirstOfServer = planned === 0 && this.context.space.base.program === undefined;
-    if (needsRecording && (planned === 0 || boots.isTrialDue))
+    if (needsRecording && (planned === 0 || boots.isFirstSharedRunDue))
       return { strategy: this.#aiming, candidate: this.#aiming.recording(0) };
-    return isFirstOfServer || boots.isTrialDue
+    return isFirstOfServer || boots.isFirstSharedRunDue
       ? { strategy: this.#firstPreset, candidate: this.#firstPreset.propose()! }
       : undefined;
   }

@@ -7,7 +7,6 @@ import { temporaryFolder } from '../../cli/testing/ftest.ts';
 import { ftestHere, rejection } from '../../cli/testing/here.ts';
 import { errorWith } from '../../dev/testing/error-with.ts';
 import { createStoreServer } from '../../reports/server/store-server.ts';
-import { readSearch } from '../report/stored-search.ts';
 import { sampleFinding, samplePair, sampleSearch, step } from '../report/testing/sample-races.ts';
 import { concludeSearch } from './conclude-search.ts';
 import { readFindingFile } from './finding-file.ts';

@@ -1,9 +1,10 @@
 /** Gives a search for races its verdict, and writes its files. */
 
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type GivenOptions, withDefaults } from '../../engine/options/table.ts';
 import type { Session } from '../../engine/progress.ts';
+import { searchKinds } from '../../engine/search-kinds.ts';
+import { createSearchFolder, findingsFolder, storeSearch } from '../../engine/searches/stored-search.ts';
 import { build, version } from '../../engine/version.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
@@ -22,8 +23,6 @@ import {
   whyInconclusive,
 } from '../model/verdict.ts';
 import { formatFailedReplays } from '../report/failed-replays.ts';
-import { renderRacesJunit } from '../report/races-junit.ts';
-import { createSearchFolder, findingsFolder, writeSearch } from '../report/stored-search.ts';
 import { type AcceptedRaces, addAccepted, defaultAcceptedFile, staleEntries } from './accepted-file.ts';
 import { fileNamesOf, formatFindingFile, sourceOptionsOf, testOptionsIn } from './finding-file.ts';
 
@@ -45,7 +44,7 @@ export async function concludeSearch(
   const { spec, given } = origin;
   const { store, source, junit } = withDefaults('races', given);
   const startedAt = origin.startedAt.toISOString();
-  const folder = createSearchFolder(store, spec, startedAt);
+  const folder = createSearchFolder(store, { series: `${spec.target}-races`, startedAt, seed: spec.seed });
   const results = resultsOf(found, origin, folder, signal.aborted);
   const { findings } = results;
   for (const finding of findings) replaceFile(finding.file, formatFindingFile(spec.target, given, finding));
@@ -58,15 +57,8 @@ export async function concludeSearch(
     results,
     excerpts: source ? readExcerpts(locations) : {},
   };
-  writeSearch(folder, search);
   if (results.failedReplays) replaceFile(join(folder, failedReplaysFile), formatFailedReplays(results.failedReplays));
-  const xml = renderRacesJunit(results);
-  replaceFile(join(folder, 'junit.xml'), xml);
-  if (junit !== undefined) writeFileSync(junit, xml);
-  if (results.report !== null) {
-    const { renderRacesPage } = await import('../report/races-page.ts');
-    replaceFile(results.report, renderRacesPage(search));
-  }
+  await storeSearch(searchKinds.races, folder, search, { report: results.report !== null, junit });
   return results;
 }
 

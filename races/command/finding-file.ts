@@ -1,12 +1,10 @@
 /** The file that keeps a finding as a test. It names the test, the requests, and their order, but no seed. */
 
-import { Document } from 'yaml';
 import { type GivenOptions, type Option, optionsOf } from '../../engine/options/table.ts';
+import { formatFinding, readFinding } from '../../engine/searches/finding-file.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { maskSecrets, secretMask } from '../../harness/secrets/secrets.ts';
-import { orUndefined } from '../../harness/support/or-undefined.ts';
-import { readText, YamlFile, type YamlValue } from '../../harness/support/yaml-file.ts';
-import { displayText } from '../../history/display.ts';
+import type { YamlValue } from '../../harness/support/yaml-file.ts';
 import { formNames } from '../model/forms.ts';
 import type { RaceFinding, RaceIdentity, RaceOrder } from '../model/results.ts';
 import { readIdentity } from './accepted-file.ts';
@@ -97,21 +95,12 @@ export function formatFindingFile(target: string, options: GivenOptions<'races'>
     ...test,
     race: { kind, requests, places, form, order, ...(tests?.every(canSelect) && { tests }) },
   };
-  const document = new Document(content, { aliasDuplicateObjects: false });
-  document.commentBefore = ` ${displayText(headline)}\n ftest replay checks whether this still happens.`;
-  return document.toString({ lineWidth: 0 });
+  return formatFinding(content, headline);
 }
-
-/** Distinguishes such a file from a schedule file, even if it is malformed. */
-export const isFindingFile = (path: string): boolean =>
-  /^["']?race["']? *:/m.test(orUndefined(() => readText(path)) ?? '');
 
 /** Throws a BadInput that names the line. */
 export function readFindingFile(path: string): KeptFinding {
-  const { root } = new YamlFile(path, readText(path));
-  const version = root.entries().get('version');
-  if (version !== undefined && version.count() > formatVersion)
-    version.refuse(`the file has version ${version.count()}, which needs a newer ftest`);
+  const root = readFinding(path, formatVersion);
   const fields = root.fields(['version', 'target', 'race', ...testOptions().map(({ name }) => name)]);
   const given = testOptions().filter(({ name }) => !fields[name]!.isAbsent);
   const race = fields.race!.fields(['kind', 'requests', 'places', 'form', 'order', 'tests']);

@@ -2,7 +2,7 @@
 
 import type { GivenOptions } from '../../engine/options/table.ts';
 import type { Session } from '../../engine/progress.ts';
-import type { ReplayedSchedule } from '../../engine/replay/replay-schedules.ts';
+import type { ReplayedSchedule } from '../../engine/searches/replayed-file.ts';
 import type { Parts } from '../../engine/spec/parts.ts';
 import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';

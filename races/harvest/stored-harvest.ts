@@ -8,21 +8,14 @@ import { deserialize, serialize } from 'node:v8';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { getOrInsert } from '../../checkers/group-by.ts';
 import { cacheFolder } from '../../harness/support/cache-folder.ts';
-import type { PreparedData } from '../../harness/systems/databases.ts';
 import { type TreeEntry, writeTree } from '../../runtime/disk/file-tree.ts';
-import type { GeneratedFile } from '../../runtime/servers/initial-data.ts';
+import type { GeneratedFile, MigratedData } from '../../runtime/servers/initial-data.ts';
 import type { DataCopy, Harvest, RequestContext } from '../model/harvest/harvest.ts';
 
 /** A further harvest stays as long as a search may still be reading it. */
 const kept = { harvests: 4, inUseMs: 12 * 3_600_000 };
 const indexFile = 'harvest.json';
 const outputsFile = 'outputs.gz';
-
-/** The data of a database after its migration. */
-export interface MigratedData {
-  readonly volumes: readonly (readonly TreeEntry[])[];
-  readonly prepared: PreparedData | undefined;
-}
 
 /** The results of a harvest's commands with which the simulated nodes start. */
 export interface HarvestOutputs {

@@ -5,8 +5,9 @@
  * A trial resumes from the latest of its points that already has a checkpoint, and makes a new one at its last point.
  */
 
+import type { Position } from '../../application/http/http-messages.ts';
 import { isWarm, warmPosition } from './harvest/case-positions.ts';
-import type { Experiment, Position, Trial } from './trial.ts';
+import type { Experiment, Trial } from './trial.ts';
 
 export interface TrialCheckpoint {
   readonly name: string;

@@ -4,7 +4,7 @@
  * never stored or shown.
  */
 
-import type { HttpRequest, HttpResponse, Reply } from '../../application/http/http-messages.ts';
+import type { HttpRequest, HttpResponse, Position, Reply } from '../../application/http/http-messages.ts';
 import type { Access, Protocol } from '../../application/statements/access.ts';
 import type { ApplicationStep } from '../../harness/explanations/application-trace.ts';
 import type { ColumnUse } from '../serial/allowances/claims.ts';
@@ -34,12 +34,6 @@ export interface Trial {
   readonly loadsStackTags?: boolean;
   readonly experiment?: Experiment;
 }
-
-/**
- * The place of a request in a test: the number of requests up to it that may write, and the number of others since the last
- * of those. It stays the same if an earlier part of the test polls more often.
- */
-export type Position = readonly [unsafe: number, safe: number];
 
 /** A generated value in a recorded request, and the places in earlier exchanges that have its counterpart in another run. */
 export interface Binding {

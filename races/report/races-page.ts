@@ -33,7 +33,7 @@ import {
   describeStale,
   formerLimitsOf,
 } from './races-text.ts';
-import type { StoredSearch } from './stored-search.ts';
+import type { StoredRaces } from './stored-races.ts';
 
 const pairsShownMax = 2000;
 const placesShownMax = 3;
@@ -48,7 +48,7 @@ const statuses: Readonly<Record<RacePair['status'], readonly [label: string, ton
   'left-out': ['left out', 'unknown'],
 };
 
-export function renderRacesPage(search: StoredSearch, assets: PageAssets = builtAssets()): string {
+export function renderRacesPage(search: StoredRaces, assets: PageAssets = builtAssets()): string {
   const { results, excerpts } = search;
   const { valid, target, seed, findings } = results;
   const lanes = findings.map((finding, index) => laneView(`steps-${index + 1}`, traceOf(finding, excerpts)));
@@ -190,7 +190,7 @@ function acceptedView({ accepted, stale, acceptedFile }: RaceResults): Part {
   );
 }
 
-function setupView({ results, versions, startedAt }: StoredSearch): Markup {
+function setupView({ results, versions, startedAt }: StoredRaces): Markup {
   const { target, runtime, seed, reproduce } = results;
   const rows: (readonly [string, Part])[] = [
     ['target', target],

@@ -1,8 +1,8 @@
 /** Keeps the requests and responses of a run, from which a recorded request gets this run's generated values. */
 
-import type { HttpRequest, HttpResponse } from '../../application/http/http-messages.ts';
+import type { HttpRequest, HttpResponse, Position } from '../../application/http/http-messages.ts';
 import { decompressed } from '../../runtime/user-tests/application.ts';
-import type { Position, Replay } from '../model/trial.ts';
+import type { Replay } from '../model/trial.ts';
 import { valuesOf, withValues } from '../model/values.ts';
 
 export interface Exchange {

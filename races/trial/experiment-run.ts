@@ -4,12 +4,12 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { HttpRequest } from '../../application/http/http-messages.ts';
+import type { HttpRequest, Position } from '../../application/http/http-messages.ts';
 import { Application } from '../../runtime/user-tests/application.ts';
 import type { TestClient } from '../../runtime/user-tests/test-client.ts';
 import { changedRowOf, readdressed } from '../model/lookups.ts';
 import { hasName } from '../model/names.ts';
-import type { Experiment, Observation, Position, ProbeResult, TrialReport } from '../model/trial.ts';
+import type { Experiment, Observation, ProbeResult, TrialReport } from '../model/trial.ts';
 import { afterSetUp, beforeRequest, checkpointsOf } from '../model/trial-checkpoints.ts';
 import type { Change } from '../serial/outcome.ts';
 import type { DataWatch } from './data/data-watch.ts';

@@ -93,7 +93,7 @@ function searchForm(runs: readonly StoredRunSummary[], { words, state, target, w
   return markup`<form class="search" action="/" method="get" role="search"><label>Search <input class="field" type="search" name="words" value="${words}"></label>${choice('state', 'Verdict', state, Object.entries(stateLabels))}${choice('target', 'Target', target, valuesOf('target'))}${choice('workload', 'Workload', workload, valuesOf('workload'))}<button class="field" type="submit">Filter</button></form>`;
 }
 
-const hasOps = ({ races, isScenario }: StoredRunSummary): boolean => !races && !isScenario;
+const hasOps = ({ measures, isScenario }: StoredRunSummary): boolean => !measures && !isScenario;
 
 function runTable(runs: readonly StoredRunSummary[]): Markup {
   const showsOps = runs.some(hasOps);
@@ -103,7 +103,7 @@ function runTable(runs: readonly StoredRunSummary[]): Markup {
     markup`<a href="/tests/${pathTo(run.series)}">${displayText(`${run.target}, ${run.workload}`)}</a>`,
     displayText(run.bug === null ? run.nemesis : `${run.nemesis}, bug ${run.bug}`),
     truncate(displayText(run.reason), reasonLengthMax),
-    run.races
+    run.measures
       ? null
       : markup`<input type="checkbox" name="run" value="${run.name}" aria-label="compare the run started at ${whenOf(run)}">`,
     markup`<a href="/runs/${pathTo(run.name)}/" aria-label="files of the run with seed ${run.seed}">${run.seed}</a>`,
@@ -145,29 +145,28 @@ export function testPage(series: string, runs: readonly StoredRunSummary[]): Mar
       }),
       format,
     );
-  const charts = runs.some(({ races }) => races)
-    ? [
-        chart('Findings', displayCount, ({ races }) => races?.findings),
-        chart('Tested pairs', displayCount, ({ races }) => races?.pairsTested),
-      ]
-    : runs.some(({ isScenario }) => isScenario)
-      ? [
-          chart('Requests', displayCount, ({ activity }) => activity?.requests),
-          chart('Statements', displayCount, ({ activity }) => activity?.statements),
-        ]
-      : [
-          chart('Ok ops', displayCount, ({ ok }) => ok),
-          chart(
-            'Success rate',
-            (share) => `${share.toFixed(1)} %`,
-            ({ ok, invoke }) => (invoke === 0 ? undefined : (100 * ok) / invoke),
-          ),
-          chart(
-            'p99 latency',
-            (ns) => displayMs(ns / 1e6),
-            ({ p99Ns }) => p99Ns,
-          ),
-        ];
+  const titles = Object.keys(runs.find(({ measures }) => measures)?.measures ?? {});
+  const charts =
+    titles.length > 0
+      ? titles.map((title) => chart(title, displayCount, ({ measures }) => measures?.[title]))
+      : runs.some(({ isScenario }) => isScenario)
+        ? [
+            chart('Requests', displayCount, ({ activity }) => activity?.requests),
+            chart('Statements', displayCount, ({ activity }) => activity?.statements),
+          ]
+        : [
+            chart('Ok ops', displayCount, ({ ok }) => ok),
+            chart(
+              'Success rate',
+              (share) => `${share.toFixed(1)} %`,
+              ({ ok, invoke }) => (invoke === 0 ? undefined : (100 * ok) / invoke),
+            ),
+            chart(
+              'p99 latency',
+              (ns) => displayMs(ns / 1e6),
+              ({ p99Ns }) => p99Ns,
+            ),
+          ];
   const valid = finishedRuns.filter(({ state }) => state === 'true').length;
   return markup`${backLink}<header><h1>${displayText(series)}</h1><p class="why">${plural(finishedRuns.length, 'run')}, ${valid} valid</p></header>${section(
     'over-runs',

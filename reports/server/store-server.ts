@@ -8,17 +8,15 @@ import { readdir, readFile, realpath, stat } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { join, sep } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { loadSqlParser } from '../../application/sql/sql-parser.ts';
 import { displayText } from '../../history/display.ts';
 import { readHistory } from '../../history/read.ts';
-import { renderRacesPage } from '../../races/report/races-page.ts';
-import { readSearch } from '../../races/report/stored-search.ts';
 import { withHeadline } from '../explain/headline.ts';
 import { renderHtml } from '../html/html.ts';
 import type { Markup } from '../html/markup.ts';
 import { readNodeLogs } from '../html/node-logs.ts';
 import { asServed, builtAssets, renderServedPage } from '../html/page.ts';
-import { isStoredSearch, readRun } from '../store/recorded-run.ts';
+import type { OpenSearch } from '../store/opened-search.ts';
+import { readRun } from '../store/recorded-run.ts';
 import { type StoredRunSummary, StoredRuns } from '../store/stored-runs.ts';
 import { loadSteps } from '../store/stored-steps.ts';
 import { FollowedRun } from './followed-run.ts';
@@ -66,8 +64,8 @@ class HttpError extends Error {
 const notFound = (what: string): HttpError => new HttpError(404, `There is no ${what} in this store.`);
 
 /** Creates the server. The caller must listen on 127.0.0.1 only. */
-export function createStoreServer(store: string): Server {
-  const pages = new StorePages(store);
+export function createStoreServer(store: string, openSearch: OpenSearch): Server {
+  const pages = new StorePages(store, openSearch);
   return createServer((request, response) => {
     pages.handle(request, response).catch((error: unknown) => {
       if (response.headersSent) {
@@ -83,14 +81,16 @@ export function createStoreServer(store: string): Server {
 
 class StorePages {
   readonly #store: string;
+  readonly #openSearch: OpenSearch;
   readonly #runs: StoredRuns;
   readonly #followed = new Map<string, FollowedRun>();
   readonly #queries = new RunQueries();
   readonly #style = builtAssets().style;
 
-  constructor(store: string) {
+  constructor(store: string, openSearch: OpenSearch) {
+    this.#openSearch = openSearch;
     this.#store = store;
-    this.#runs = new StoredRuns(store);
+    this.#runs = new StoredRuns(store, openSearch);
   }
 
   send(response: ServerResponse, status: number, title: string, body: Markup, isLive = false): void {
@@ -138,7 +138,7 @@ class StorePages {
     const both = await Promise.all(
       names.map(async (name) => {
         const { summary, folder } = await this.#find(name);
-        if (summary.races) throw new HttpError(400, 'A search for races cannot be compared.');
+        if (summary.measures) throw new HttpError(400, 'A search cannot be compared.');
         const { results, spec } = readRun(folder);
         if (results === undefined) throw new HttpError(400, 'A run without a verdict cannot be compared.');
         return { summary, results, spec };
@@ -183,12 +183,16 @@ class StorePages {
       return;
     }
     if (file === 'playground.html') {
+      if (summary.measures) throw new HttpError(400, 'A search cannot be opened in the playground.');
       sendHtml(response, playgroundOf(folder));
       return;
     }
     const path = await this.#resolveWithin(folder, ...segments);
     if (file === 'index.html') {
-      sendHtml(response, asServed(path === undefined ? await reportOf(folder) : await readFile(path, 'utf8')));
+      sendHtml(
+        response,
+        asServed(path === undefined ? await reportOf(folder, this.#openSearch) : await readFile(path, 'utf8')),
+      );
       return;
     }
     const type = typeOf(file);
@@ -220,11 +224,9 @@ function sendHtml(response: ServerResponse, html: string, status = 200, policy =
   response.writeHead(status, { ...common, 'Content-Type': htmlType, 'Content-Security-Policy': policy }).end(html);
 }
 
-async function reportOf(folder: string): Promise<string> {
-  if (isStoredSearch(folder)) {
-    await loadSqlParser();
-    return renderRacesPage(readSearch(folder));
-  }
+async function reportOf(folder: string, openSearch: OpenSearch): Promise<string> {
+  const search = await openSearch(folder);
+  if (search !== undefined) return search.renderPage({ source: true });
   const { results, spec, historyPath, messages } = readRun(folder);
   if (results === undefined) throw notFound('report for this unfinished run');
   const history = await readHistory(historyPath);
@@ -233,7 +235,6 @@ async function reportOf(folder: string): Promise<string> {
 }
 
 function playgroundOf(folder: string): string {
-  if (isStoredSearch(folder)) throw new HttpError(400, 'A search for races cannot be opened in the playground.');
   const { spec, results } = readRun(folder);
   const customCodeReason = 'it uses custom code, so open it with the ftest playground command instead';
   const reason = spec.config === undefined ? whyNotPlayable(spec) : customCodeReason;

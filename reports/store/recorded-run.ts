@@ -1,12 +1,13 @@
 /** Reads a run from the store. */
 
-import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { RecordedMessages } from '../../harness/recording/message-log.ts';
 import type { RunInput } from '../../harness/results/execution.ts';
 import { type Results, resultsWithBothNames } from '../../harness/results/results.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { isRecord } from '../explain/field-text.ts';
 
 /** The contents of test.json: the spec, and how and when the run was started. */
@@ -47,18 +48,6 @@ export function findHistory(path: string): string | undefined {
   return ['history.jsonl', 'history.jsonl.gz'].map((name) => join(path, name)).find((file) => existsSync(file));
 }
 
-/** The file that a search for races has in place of test.json and a history. @internal */
-export const searchFileName = 'race-search.json';
-
-/** @internal */
-export const isStoredSearch = (path: string): boolean => existsSync(join(path, searchFileName));
-
-/** @internal */
-export const suiteFileName = 'suite-search.json';
-
-/** @internal */
-export const isStoredSuite = (path: string): boolean => existsSync(join(path, suiteFileName));
-
 /** Throws NotARun if the file is not JSON. @internal */
 export function readJson(path: string): unknown {
   const text = readFileSync(path, 'utf8');
@@ -74,12 +63,13 @@ export function readJson(path: string): unknown {
 export function readRun(path: string): RecordedRun {
   if (!existsSync(path)) throw new NotARun(`${path} does not exist; specify a run folder, such as store/latest`);
   const folder = realpathSync(path);
-  if (isStoredSearch(folder) || isStoredSuite(folder)) {
-    const kind = isStoredSearch(folder) ? 'a search for races' : 'the search of a suite';
-    throw new NotARun(`${path} is ${kind}, which has no history; use it with open, report, or replay`);
-  }
-  if (!statSync(folder).isDirectory() || !existsSync(join(folder, 'test.json'))) {
-    throw new NotARun(`${path} is not a run folder because it has no test.json; try store/latest`);
+  if (!existsSync(join(folder, 'test.json'))) {
+    const isSearch = orUndefined(() => readdirSync(folder))?.some((name) => name.endsWith('-search.json'));
+    throw new NotARun(
+      isSearch
+        ? `${path} is a search, which has no history; use it with open, report, or replay`
+        : `${path} is not a run folder because it has no test.json; try store/latest`,
+    );
   }
   const origin = readJson(join(folder, 'test.json'));
   if (!isRecord(origin) || !isRecord(origin.spec) || !isRecord(origin.versions)) {

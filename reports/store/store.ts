@@ -385,7 +385,7 @@ export function createFolder<Opened>(storeDir: string, name: FolderName, open: (
   }
 }
 
-interface FolderName {
+export interface FolderName {
   readonly series: string;
   readonly startedAt: string;
   readonly seed: number;

@@ -7,9 +7,9 @@ import type { Activity } from '../../harness/results/activity.ts';
 import { type Results, resultsWithBothNames } from '../../harness/results/results.ts';
 import { describeNemeses, hasFaults } from '../../harness/spec/spec.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
-import { readSearch, type StoredSearch } from '../../races/report/stored-search.ts';
 import { describeVerdict } from '../explain/verdict.ts';
-import { findHistory, isStoredSearch, type RunOrigin } from './recorded-run.ts';
+import type { OpenedSearch, OpenSearch, SearchSummary } from './opened-search.ts';
+import { findHistory, type RunOrigin } from './recorded-run.ts';
 
 /** A run's verdict. Without one, it is `running` while its history is still growing and `ended` afterward. */
 export type RunState = `${Validity}` | 'running' | 'ended';
@@ -34,12 +34,11 @@ export interface StoredRunSummary {
   /** Latency quantiles of the slowest kind of op. Absent if no op was ok. */
   readonly p50Ns?: number;
   readonly p99Ns?: number;
-  readonly wallMs: number;
   /** Set if the run has a scenario, whose ops mean nothing to a reader. */
   readonly isScenario?: boolean;
   readonly activity?: Activity | undefined;
-  /** Present only for a search for races, which has no ops. */
-  readonly races?: { readonly findings: number; readonly pairsTested: number };
+  /** Present only for a search, which has no ops. */
+  readonly measures?: SearchSummary['measures'];
 }
 
 /** If a history has not grown for this long, its harness is presumed dead. */
@@ -49,10 +48,12 @@ const concurrentReads = 32;
 /** Lists the runs in a store. Summaries of finished runs are cached. */
 export class StoredRuns {
   readonly #store: string;
+  readonly #openSearch: OpenSearch;
   readonly #cache = new Map<string, StoredRunSummary>();
 
-  constructor(store: string) {
+  constructor(store: string, openSearch: OpenSearch) {
     this.#store = store;
+    this.#openSearch = openSearch;
   }
 
   /** Returns all runs, newest first. Skips folders that are not runs. */
@@ -72,7 +73,8 @@ export class StoredRuns {
   async get(name: string): Promise<StoredRunSummary | undefined> {
     const cached = this.#cache.get(name);
     if (cached !== undefined) return cached;
-    const run = await summaryOf(this.#store, name);
+    const search = await this.#openSearch(join(this.#store, name)).catch(() => undefined);
+    const run = search === undefined ? await summaryOf(this.#store, name) : summaryOfSearch(name, search);
     if (run !== undefined && run.state !== 'running' && run.state !== 'ended') this.#cache.set(name, run);
     return run;
   }
@@ -91,7 +93,6 @@ async function readJson<Shape>(path: string): Promise<Shape | undefined> {
 
 async function summaryOf(store: string, name: string): Promise<StoredRunSummary | undefined> {
   const folder = join(store, name);
-  if (isStoredSearch(folder)) return orUndefined(() => summaryOfSearch(name, readSearch(folder)));
   const origin = await readJson<RunOrigin>(join(folder, 'test.json'));
   if (typeof origin?.spec?.target !== 'string') return undefined;
   const { spec, startedAt = '' } = origin;
@@ -111,38 +112,33 @@ async function summaryOf(store: string, name: string): Promise<StoredRunSummary 
   };
   if (results?.stats === undefined) {
     const state = (await isGrowing(folder)) ? 'running' : 'ended';
-    return { ...common, state, reason: '', invoke: 0, ok: 0, wallMs: 0 };
+    return { ...common, state, reason: '', invoke: 0, ok: 0 };
   }
-  const { valid, stats, wallMs } = results;
+  const { valid, stats } = results;
   return {
     ...common,
     state: `${valid}`,
     reason: valid === true ? '' : describeVerdict(results),
     invoke: stats.invoke,
     ok: stats.ok,
-    wallMs,
     ...latencyOf(results),
   };
 }
 
-function summaryOfSearch(name: string, { startedAt, results }: StoredSearch): StoredRunSummary {
-  const { target, runtime, seed, valid, reason, findings, counts, wallMs } = results;
+function summaryOfSearch(name: string, { startedAt, valid, reason, seed, summary }: OpenedSearch): StoredRunSummary {
+  const series = name.slice(0, name.indexOf('/'));
   return {
+    ...summary,
     name,
-    series: name.slice(0, name.indexOf('/')),
+    series,
     startedAt,
-    target,
-    workload: 'races',
     nemesis: '',
-    runtime,
     seed,
     bug: null,
     state: `${valid}`,
-    reason: valid === true ? '' : reason,
+    reason,
     invoke: 0,
     ok: 0,
-    wallMs,
-    races: { findings: findings.length, pairsTested: counts.pairsTested },
   };
 }
 

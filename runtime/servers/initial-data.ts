@@ -22,6 +22,7 @@ import {
 } from '../../harness/systems/server-definition.ts';
 import { tlsFilesBeside } from '../../harness/systems/tls.ts';
 import { displayText } from '../../history/display.ts';
+import type { TreeEntry } from '../disk/file-tree.ts';
 import type { Sandbox } from '../pods/sandbox.ts';
 import { withTimeout } from '../with-timeout.ts';
 import { CommandOutput } from './command-output.ts';
@@ -284,4 +285,10 @@ export interface GeneratedFile {
   readonly path: string;
   readonly mode: number;
   readonly bytes: Buffer;
+}
+
+/** The data of a database after its migration. */
+export interface MigratedData {
+  readonly volumes: readonly (readonly TreeEntry[])[];
+  readonly prepared: PreparedData | undefined;
 }

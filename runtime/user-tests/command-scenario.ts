@@ -47,7 +47,7 @@ export class CommandScenario {
   constructor(setting: CommandSetting) {
     const { context, nodes, nowNs } = setting;
     this.#setting = setting;
-    // A fault can cause a server error even if the target's `isRefusal` counts that as a refusal in `races`.
+    // A fault can cause a server error even if the target's `isRefusal` counts that as a refusal.
     this.#application = new Application({}, nodes);
     this.#traffic = new CommandTraffic(() => this.#phases, nowNs);
     this.#phases = new CommandPhases(context, serversOf(setting), () => this.#traffic.faultsBegan());

@@ -1,4 +1,4 @@
-/** Extracts the parts of a response that `races` compares. */
+/** Extracts the parts of a response by which runs are compared. */
 
 import { graphqlOperationOf, graphqlReplyKindOf } from '../../application/http/graphql.ts';
 import type { Reply, ReplyKind } from '../../application/http/http-messages.ts';

@@ -1,20 +1,20 @@
 /** Gives the search of a suite its verdict, and stores it with a file for each finding. */
+
 import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Options } from '../../engine/options/table.ts';
 import type { Session } from '../../engine/progress.ts';
+import { searchKinds } from '../../engine/search-kinds.ts';
+import { createSearchFolder, findingsFolder, storeSearch } from '../../engine/searches/stored-search.ts';
 import { build, version } from '../../engine/version.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import { describeUse, UnmodelledFeatures } from '../../harness/results/unmodelled.ts';
 import { withSecretsMasked } from '../../harness/secrets/secrets.ts';
 import { plural } from '../../history/display.ts';
-import { findingsFolder } from '../../races/report/stored-search.ts';
 import { fileName, replaceFile } from '../../reports/store/store.ts';
 import { describeTest, type SuiteFinding, type SuiteResults, type TestResult } from '../model/results.ts';
 import { verdictOfSuite } from '../model/verdict.ts';
-import { createSuiteFolder, writeSuiteSearch } from '../report/stored-suite.ts';
-import { renderSuiteJunit } from '../report/suite-junit.ts';
 import { headlineOf } from '../report/suite-text.ts';
 import type { NativeSuite } from '../run/native-suite.ts';
 import { shellPath } from '../run/test-programs.ts';
@@ -78,7 +78,7 @@ function describeShortage({ searches, options: { rounds, forMs }, session }: Fin
 
 export async function concludeSuite(search: FinishedSearch): Promise<SuiteResults> {
   const { suite, searches, seed, startedAt, options, session } = search;
-  const path = createSuiteFolder(options.store, seed, startedAt);
+  const path = createSearchFolder(options.store, { series: 'suite', startedAt, seed });
   const tests = storeFindings(search, path);
   const features = new UnmodelledFeatures();
   for (const { harmlessFeatures } of searches) features.add(...harmlessFeatures.all);
@@ -95,11 +95,6 @@ export async function concludeSuite(search: FinishedSearch): Promise<SuiteResult
     ...(options.report && { report: join(path, 'index.html') }),
   });
   const stored = { results, startedAt, commandLine: session.commandLine, versions: { ftest: version, build } };
-  writeSuiteSearch(path, stored);
-  replaceFile(join(path, 'junit.xml'), renderSuiteJunit(results));
-  if (results.report !== undefined) {
-    const { renderSuitePage } = await import('../report/suite-page.ts');
-    replaceFile(results.report, renderSuitePage(stored));
-  }
+  await storeSearch(searchKinds.suite, path, stored, { report: options.report });
   return results;
 }

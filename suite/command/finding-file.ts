@@ -1,10 +1,8 @@
 /** The file that keeps a test's failure. It names places by function and line, so that it also applies to a later build. */
-import { Document } from 'yaml';
+import { formatFinding, readFinding } from '../../engine/searches/finding-file.ts';
 import type { CodePlace } from '../../harness/recording/code-places.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
-import { orUndefined } from '../../harness/support/or-undefined.ts';
-import { readText, YamlFile, type YamlValue } from '../../harness/support/yaml-file.ts';
-import { displayText } from '../../history/display.ts';
+import type { YamlValue } from '../../harness/support/yaml-file.ts';
 import type { SuiteFinding } from '../model/results.ts';
 import { delayKinds, type Stall, type TestId, type Visit } from '../model/test-run.ts';
 
@@ -38,14 +36,8 @@ export function formatSuiteFinding(kept: KeptFailure, headline: string): string 
     build,
     digest,
   };
-  const document = new Document(content, { aliasDuplicateObjects: false });
-  document.commentBefore = ` ${displayText(headline)}\n ftest replay checks whether this still happens.`;
-  return document.toString({ lineWidth: 0 });
+  return formatFinding(content, headline);
 }
-
-/** Distinguishes such a file from a schedule file, even if it is malformed. */
-export const isSuiteFindingFile = (path: string): boolean =>
-  /^["']?suite["']? *:/m.test(orUndefined(() => readText(path)) ?? '');
 
 function readMs(value: YamlValue): number {
   const ms = Number(value.word());
@@ -81,10 +73,7 @@ function readStall(value: YamlValue): Stall {
 
 /** Throws a BadInput that names the line. */
 export function readSuiteFinding(path: string): KeptFailure {
-  const { root } = new YamlFile(path, readText(path));
-  const version = root.entries().get('version');
-  if (version !== undefined && version.count() > formatVersion)
-    version.refuse(`the file has version ${version.count()}, which needs a newer ftest`);
+  const root = readFinding(path, formatVersion);
   const fields = root.fields([
     ...(['version', 'suite', 'program', 'test', 'seed', 'stalls', 'delays'] as const),
     ...(['day', 'limitMs', 'callsMax', 'inheritsEnvironment', 'yieldAt', 'build', 'digest'] as const),

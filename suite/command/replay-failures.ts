@@ -1,8 +1,7 @@
 /** Replays the findings of a suite: first exactly, and then with other runs around the same places. */
+
 import { setMaxListeners } from 'node:events';
-import type { GivenOptions } from '../../engine/options/table.ts';
-import type { Session } from '../../engine/progress.ts';
-import type { ReplayedSchedule } from '../../engine/replay/replay-schedules.ts';
+import type { ReplayFinding, ReplayRequest } from '../../engine/searches/search-kind.ts';
 import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import { withSecretsMasked } from '../../harness/secrets/secrets.ts';
@@ -20,15 +19,10 @@ import { readSuiteFinding } from './finding-file.ts';
 
 const defaultRuns = 100;
 
-/** Replays one file. Throws a BadInput if the file is invalid, or if the suite lacks its test. */
-export type ReplayFailure = (file: string) => Promise<ReplayedSchedule>;
-
 /** The files may come from someone else, so their command runs only if the caller gives it again. */
 export async function withSuiteReplays<Result>(
-  files: readonly string[],
-  { suite: command, runs = defaultRuns }: GivenOptions<'replay'>,
-  session: Session,
-  work: (replay: ReplayFailure) => Promise<Result>,
+  { files, options: { suite: command, runs = defaultRuns }, session }: ReplayRequest,
+  work: (replay: ReplayFinding) => Promise<Result>,
 ): Promise<Result> {
   if (command === undefined) {
     const stored = shellWord(readSuiteFinding(files[0]!).suite);

@@ -111,3 +111,11 @@ export const effectOf = ({ evidence }: SuiteFinding): number =>
 
 /** A smaller effect could be chance. */
 export const isConfirmed = (finding: SuiteFinding): boolean => effectOf(finding) >= 4;
+
+/** The contents of suite-search.json, apart from its format. */
+export interface StoredSuite {
+  readonly results: SuiteResults;
+  readonly startedAt: string;
+  readonly commandLine: string | undefined;
+  readonly versions: { readonly ftest: string; readonly build: string | undefined };
+}

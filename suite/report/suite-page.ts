@@ -1,9 +1,11 @@
 /** Renders the report of a suite's search as one self-contained file. */
+
 import type { Validity } from '../../checkers/checker.ts';
 import { capitalize, displayCount, displayList, displayText, plural } from '../../history/display.ts';
 import { markup, type Part } from '../../reports/html/markup.ts';
 import { builtAssets, renderPage, section, table, truncationHint, wordOf } from '../../reports/html/page.ts';
 import { facts, signed, verdictLabel } from '../../reports/html/shell.ts';
+import type { StoredSuite } from '../model/results.ts';
 import {
   type StoredSuiteFinding,
   type SuiteResults,
@@ -13,7 +15,6 @@ import {
 } from '../model/results.ts';
 import type { TestOutcome } from '../model/test-run.ts';
 import { describeCounts } from '../model/verdict.ts';
-import type { StoredSuite } from './stored-suite.ts';
 import {
   describeRate,
   describeThreads,

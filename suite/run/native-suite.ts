@@ -6,7 +6,7 @@ import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import { plural } from '../../history/display.ts';
 import { Reaper } from '../../runtime/os/reaper.ts';
-import { type EndedSuite, type Isolation, withIsolation } from '../../runtime/real/isolation/isolation.ts';
+import { type EndedCommand, type Isolation, withIsolation } from '../../runtime/real/isolation/isolation.ts';
 import { frameworks } from '../model/frameworks.ts';
 import { argumentsFor } from '../model/test-command.ts';
 import type { TestId, TestProgram } from '../model/test-run.ts';
@@ -27,7 +27,7 @@ const commandNotFound = 127;
 /** Such a command is never run in the simulator as a whole, because it would compile there. */
 const callsTestTool = /(?:^|[\s/])(?:go|cargo)\s(?:.*\s)?(?:test|t)(?:\s|$)/;
 
-const quoted = ({ output }: EndedSuite): string =>
+const quoted = ({ output }: EndedCommand): string =>
   output.map((line) => `\n  ${line.replaceAll('\t', '    ')}`).join('');
 
 function describeLostFiles(isolation: Isolation): string | undefined {
@@ -62,7 +62,7 @@ export class NativeSuite {
   }
 
   /** Runs a test on Linux, on a fresh view of the project. Its exit code is null if it has not ended in time. */
-  runTest({ program: name, name: test }: TestId, limitMs: number): Promise<EndedSuite> {
+  runTest({ program: name, name: test }: TestId, limitMs: number): Promise<EndedCommand> {
     const program = this.programs.get(name)!;
     if (this.#setting.signal.aborted) return Promise.reject(this.#setting.signal.reason);
     return isolated(this.#setting, (isolation) =>
@@ -130,7 +130,7 @@ export class NativeSuite {
     args: readonly string[],
     limitMs: number,
     stdout?: string[],
-  ): Promise<EndedSuite> {
+  ): Promise<EndedCommand> {
     return isolation.run({
       command: `cd ${shellWord(program.cwd)} && exec ${[program.file, ...args].map(shellWord).join(' ')}`,
       variables: { ...process.env, ...program.variables },

@@ -106,7 +106,7 @@ export class AimedRuns implements Strategy {
       withStart: (each, before) => starts.shared(each, before, false),
       onResult: (entry) => {
         // The runs that aim at the sites of the first one would all have to boot.
-        if (!boots.isTrialDue) this.#siteFaults.record(entry);
+        if (!boots.isFirstSharedRunDue) this.#siteFaults.record(entry);
       },
     };
   }

@@ -7,7 +7,7 @@ import { loadSqlParser } from '../../../application/sql/sql-parser.ts';
 import { maskCredentials } from '../../../harness/secrets/secrets.ts';
 import { displayList, displayText } from '../../../history/display.ts';
 import { Reaper } from '../../../runtime/os/reaper.ts';
-import { type EndedSuite, withIsolation } from '../../../runtime/real/isolation/isolation.ts';
+import { type EndedCommand, withIsolation } from '../../../runtime/real/isolation/isolation.ts';
 import { recordingVariables } from '../../harvest/adapter-files.ts';
 import { servedFilesMax } from '../../harvest/generated-files.ts';
 import type { HarvestOutputs, NewHarvest } from '../../harvest/stored-harvest.ts';
@@ -40,7 +40,7 @@ export interface HarvestSetting
   onProgress(requests: number, routes: number): void;
 }
 
-export interface HarvestedSuite extends EndedSuite {
+export interface HarvestedSuite extends EndedCommand {
   readonly harvest: NewHarvest;
   /** The adapters' reasons why the suite may be of no use. */
   readonly advice: readonly string[];

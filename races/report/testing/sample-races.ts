@@ -3,7 +3,7 @@
 import type { ApplicationStep } from '../../../harness/explanations/application-trace.ts';
 import { Gaps } from '../../model/gaps.ts';
 import type { RaceFinding, RacePair, RaceSearchResults } from '../../model/results.ts';
-import type { StoredSearch } from '../stored-search.ts';
+import type { StoredRaces } from '../stored-races.ts';
 
 export const deposit = 'POST /accounts/:id/deposits';
 
@@ -109,7 +109,7 @@ export function sampleSearch(fields: Partial<RaceSearchResults> = {}): RaceSearc
 }
 
 /** An invalid search with one finding, and pairs with every other status. */
-export function sampleStoredSearch(fields: Partial<RaceFinding> = {}): StoredSearch {
+export function sampleStoredSearch(fields: Partial<RaceFinding> = {}): StoredRaces {
   const crash = (name: string, rest: Partial<RacePair>): RacePair =>
     samplePair({ requests: [name], form: 'crash', ...rest });
   const untested = { status: 'not-tested', orders: 0, reason: 'the serial runs do not repeat' } as const;

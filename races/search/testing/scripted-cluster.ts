@@ -1,9 +1,9 @@
 /** Runs the handlers of a scripted application one statement at a time, within one trial. */
 
 import { createHash } from 'node:crypto';
-import type { Reply } from '../../../application/http/http-messages.ts';
+import type { Position, Reply } from '../../../application/http/http-messages.ts';
 import type { HoldPoint } from '../../model/results.ts';
-import type { Position, Statement } from '../../model/trial.ts';
+import type { Statement } from '../../model/trial.ts';
 import type { RunContext } from '../../serial/outcome.ts';
 import {
   type Handler,

@@ -1,5 +1,6 @@
 /** Records the test of a scripted application, and watches its jobs. */
 
+import type { Position } from '../../../application/http/http-messages.ts';
 import { resourcesOf } from '../../../application/statements/access.ts';
 import { deviationFromTest } from '../../model/harvest/deviation.ts';
 import type { HarvestedRequest } from '../../model/harvest/harvest.ts';
@@ -7,7 +8,6 @@ import type { Burst } from '../../model/jobs.ts';
 import type { Installation } from '../../model/queues.ts';
 import type {
   Experiment,
-  Position,
   RecordedRequest,
   Recording,
   RequestOrigin,

@@ -1,8 +1,9 @@
+import type { Position } from '../../../application/http/http-messages.ts';
 import type { TestUrls } from '../../../runtime/user-tests/test-urls.ts';
 import type { Gaps } from '../../model/gaps.ts';
 import type { Derivation, HarvestedRequest, ReadingRequest } from '../../model/harvest/harvest.ts';
 import type { RequestSource } from '../../model/request-source.ts';
-import type { Position, RecordedRequest } from '../../model/trial.ts';
+import type { RecordedRequest } from '../../model/trial.ts';
 import type { TrialSetting } from '../setting.ts';
 
 export interface ExpectedRequest extends HarvestedRequest {

@@ -1,4 +1,4 @@
-/** Finds the Unix sockets through which a suite could reach the servers of its machine. */
+/** Finds the Unix sockets through which an isolated command could reach the servers of its machine. */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 /**
- * The place in which a harvest's migrations and its suite run. Every name and address leads to its own loopback device, the machine's
+ * The place in which a project's migrations and tests run. Every name and address leads to its own loopback device, the machine's
  * Unix sockets are hidden, and the project is covered. A command therefore changes neither the developer's databases nor the
  * project, whatever its configuration says.
  */
@@ -29,7 +29,7 @@ export interface IsolatedCommand {
   replacementOf?(socketPath: string): string | undefined;
 }
 
-export interface EndedSuite {
+export interface EndedCommand {
   readonly exitCode: number | null;
   /** The last lines of its output. */
   readonly output: readonly string[];
@@ -38,7 +38,7 @@ export interface EndedSuite {
 export interface Isolation {
   readonly namespaces: Namespaces;
   /** Commands run one at a time, and see the files of the earlier ones. */
-  run(command: IsolatedCommand): Promise<EndedSuite>;
+  run(command: IsolatedCommand): Promise<EndedCommand>;
   changedFiles(limits: FileLimits): ChangedFiles;
 }
 
@@ -82,7 +82,7 @@ function refuse(error: Error): never {
   );
 }
 
-async function run(namespaces: Namespaces, folder: string, isolated: IsolatedCommand): Promise<EndedSuite> {
+async function run(namespaces: Namespaces, folder: string, isolated: IsolatedCommand): Promise<EndedCommand> {
   const { command, variables, signal, givenUp } = isolated;
   const pairs = hostSockets()
     .filter((path) => !path.startsWith(`${folder}/`))

@@ -28,7 +28,7 @@ const mountOverlayInMemory = `mount -n -t tmpfs tmpfs "$1"\n${mountOverlay}`;
 const bind = 'mount -n --rbind "$1" "$2"';
 
 export interface OverlaySetting {
-  /** The harvest's temporary folder, which the caller removes. It stays shared with ftest, even if it is inside the project. */
+  /** A temporary folder, which the caller removes. It stays shared with ftest, even if it is inside the project. */
   readonly folder: string;
   readonly signal: AbortSignal;
   announce(message: string): void;

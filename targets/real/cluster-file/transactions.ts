@@ -21,7 +21,7 @@ function sessionStatementsOf(kind: SqlKind, { isolation = 'serializable' }: Clie
 }
 
 /** A server that lacks one of these would otherwise seem not to recover from faults. */
-const trialStatements = [
+const probeStatements = [
   'BEGIN',
   "INSERT INTO registers VALUES ('trial', 'first')",
   "UPDATE registers SET value = value || 'second' WHERE id = 'trial'",
@@ -68,7 +68,7 @@ export async function setUpTables(kind: SqlKind, requests: Requests, withinMs?: 
     await patiently(async () => {
       // This ends the transaction of an earlier attempt.
       exchanges.close();
-      for (const line of [...sessionStatementsOf(kind, requests.settings), ...trialStatements])
+      for (const line of [...sessionStatementsOf(kind, requests.settings), ...probeStatements])
         await sendToAny(exchanges, [leader], { name: 'client', line }, advice);
     }, withinMs);
   } finally {

@@ -3,8 +3,7 @@
 import type { ProgramNotStarted } from '../../../../harness/diagnostics/failures.ts';
 import type { Test } from '../../../../harness/parts/test.ts';
 import type { NodePlan, ServerDefinition } from '../../../../harness/systems/server-definition.ts';
-import type { MigratedData } from '../../../../races/harvest/stored-harvest.ts';
-import type { GeneratedFile } from '../../../servers/initial-data.ts';
+import type { GeneratedFile, MigratedData } from '../../../servers/initial-data.ts';
 import type { RunDriver } from '../../../servers/run-driver.ts';
 import type { SimulatedDisk } from '../../machine/files/simulated-disk.ts';
 import type { Machine } from '../../machine/incarnation.ts';

@@ -1,6 +1,6 @@
 /**
  * Finds the calling frames of a Node.js program under the supervisor, whose stack the simulator cannot see. A preloaded script
- * appends them as a comment to each statement of the drivers `pg` and `mysql2`. That changes the run, so only trials of `races` use it.
+ * appends them as a comment to each statement of the drivers `pg` and `mysql2`. That changes the run, so only driven runs use it.
  * The adapters for Python and Ruby (races/harvest/adapters/) write the same comment.
  */
 

@@ -2,7 +2,7 @@
  * Gives each incarnation its own copy of Node's fetch, which keeps its connections and its timers in module state. The
  * copy is evaluated from the source that Node has embedded.
  *
- * A new copy is slow until V8 has seen it at work, so the clients of all trials on a thread share one. Each has its own
+ * A new copy is slow until V8 has seen it at work, so the clients of all driven runs on a thread share one. Each has its own
  * connections, without the timeouts that need the shared timers.
  */
 import { compileFunction } from 'node:vm';

@@ -1,0 +1,66 @@
+/** Writes and opens the folder of a search: `store/<series>/<time>-<seed>/`. */
+
+import { mkdirSync, realpathSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { isRecord } from '../../reports/explain/field-text.ts';
+import type { OpenSearch } from '../../reports/store/opened-search.ts';
+import { NotARun, readJson } from '../../reports/store/recorded-run.ts';
+import type { FolderName } from '../../reports/store/store.ts';
+import { createFolder, replaceFile } from '../../reports/store/store.ts';
+import type { RegisteredSearch } from '../search-kinds.ts';
+import { searchKindOf } from '../search-kinds.ts';
+import type { SearchKind, StoredSearch } from './search-kind.ts';
+
+/** Increases only if an older ftest would misread a store file. */
+const format = 1;
+
+export const findingsFolder = 'findings';
+
+/** Returns the path of the new folder. Throws StoreNotWritable. */
+export const createSearchFolder = (store: string, name: FolderName): string =>
+  createFolder(store, name, (path) => {
+    mkdirSync(join(path, findingsFolder));
+    return path;
+  });
+
+/** Writes the store file, junit.xml, and index.html. `junit` is the path of a further copy. */
+export async function storeSearch<Search extends StoredSearch>(
+  registered: RegisteredSearch<Search>,
+  folder: string,
+  search: Search,
+  { report, junit }: { readonly report: boolean; readonly junit?: string | undefined },
+): Promise<void> {
+  const kind = await registered.load();
+  replaceFile(join(folder, registered.storeFile), `${JSON.stringify({ format, ...search }, null, 2)}\n`);
+  const xml = kind.renderJunit(search);
+  replaceFile(join(folder, 'junit.xml'), xml);
+  if (junit !== undefined) writeFileSync(junit, xml);
+  if (report) replaceFile(join(folder, 'index.html'), await kind.renderPage(search, { source: true }));
+}
+
+export const openSearch: OpenSearch = async (folder) => {
+  const registered = searchKindOf(folder);
+  if (registered === undefined) return undefined;
+  const kind = await registered.load();
+  const search = readStoreFile(join(folder, registered.storeFile), kind);
+  const { valid, seed, reason = '' } = search.results;
+  return {
+    path: realpathSync(folder),
+    startedAt: search.startedAt,
+    valid,
+    reason: valid === true ? '' : reason,
+    seed,
+    summary: kind.summaryOf(search),
+    renderPage: (options) => kind.renderPage(search, options),
+    renderJunit: () => kind.renderJunit(search),
+  };
+};
+
+function readStoreFile(file: string, kind: SearchKind<StoredSearch>): StoredSearch {
+  const search = readJson(file);
+  if (isRecord(search) && Number(search.format) > format)
+    throw new NotARun(`${file} has format ${Number(search.format)}, which needs a newer ftest`);
+  if (!isRecord(search) || search.format !== format || !isRecord(search.results) || !kind.isResults(search.results))
+    throw new NotARun(`${file} was not written by ftest: it must have the fields format and results`);
+  return search as unknown as StoredSearch;
+}
