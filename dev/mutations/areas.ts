@@ -23,15 +23,15 @@ const raceVerdicts: Area = {
 
 const runVerdicts: Area = {
   sources: [
-    ...sourcesIn('harness/results', 'node-exits', 'run-checkers', 'skipped-checks'),
-    ...sourcesIn('harness/scenarios', 'scenario-errors', 'scenario-result'),
+    ...sourcesIn('harness/results', 'node-exits', 'run-checkers', 'scenario-errors', 'skipped-checks'),
+    ...sourcesIn('harness/scenarios', 'scenario-result'),
   ],
   tests: ['engine/commands', 'harness/results/', 'harness/run/', 'harness/scenarios/', 'workloads/nothing-tested'],
 };
 
 const causes: Area = {
   sources: [
-    ...sourcesIn('engine/explore', 'cluster-cause'),
+    ...sourcesIn('engine/runs/causes', 'cluster-cause'),
     ...sourcesIn('explore/causes', 'cause-search', 'crash-window-search', 'unsynced-writes-search'),
     ...sourcesIn('races/search', 'race-cause', 'jobs/repetition-cause'),
     ...sourcesIn('application/causes', 'conflict', 'conflict-cause', 'crash-window', 'fault-cause'),

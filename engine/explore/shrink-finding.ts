@@ -26,7 +26,7 @@ import type { Op } from '../../history/op.ts';
 import { tuningParametersOf } from '../../node-contract/system.ts';
 import { builtFile } from '../built-file.ts';
 import type { Session } from '../progress.ts';
-import { type Explanation, type FindingContext, FindingExplainer } from '../runs/finding-explainer.ts';
+import { type Explanation, type FindingContext, FindingExplainer } from '../runs/causes/finding-explainer.ts';
 import { perform, type TestedRun } from '../runs/perform.ts';
 import { rerunStored, type StoreOptions } from '../runs/stored-run.ts';
 import { type AttemptReport, answer, type WorkerRequest } from './worker-requests.ts';

@@ -14,7 +14,7 @@ import { eventsOf, type TracedRun } from '../../reports/explain/trace-events.ts'
 import { executePrograms } from '../../runtime/sim/hosting/execute.ts';
 import { publicModule } from '../config/config.ts';
 import type { Session } from '../progress.ts';
-import { FindingExplainer } from '../runs/finding-explainer.ts';
+import { FindingExplainer } from '../runs/causes/finding-explainer.ts';
 import { performUnwatched, type TestedRun } from '../runs/perform.ts';
 import type { Subject } from '../spec/parts.ts';
 

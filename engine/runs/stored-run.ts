@@ -43,7 +43,7 @@ export interface Explainer {
 /** Returns undefined unless the run simulates programs. The trace of a state machine is readable only after shrinking. */
 export async function explainerOfWholeRun(spec: TestSpec, signal: AbortSignal): Promise<Explainer | undefined> {
   if (spec.simulator === undefined || spec.program !== undefined) return undefined;
-  const { FindingExplainer } = await import('./finding-explainer.ts');
+  const { FindingExplainer } = await import('./causes/finding-explainer.ts');
   return new FindingExplainer(spec, { signal });
 }
 

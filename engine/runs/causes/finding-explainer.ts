@@ -1,29 +1,29 @@
 /** Records the steps of a failing run, and derives its trace, its cause, and the additions to its headline. */
 
-import { registerCredentialsOf } from '../../application/credentials/credential-finder.ts';
-import { isSql } from '../../application/sql/short-sql.ts';
-import { loadSqlParser } from '../../application/sql/sql-parser.ts';
-import type { ProgramStep } from '../../harness/recording/program-steps.ts';
-import { maskedHistory } from '../../harness/results/run-secrets.ts';
-import type { Journal } from '../../harness/run/interfaces.ts';
-import type { Registry } from '../../harness/run/resolved-test.ts';
-import { readTimedStep } from '../../harness/schedule/step-syntax.ts';
-import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
-import { broadcast } from '../../harness/support/broadcast.ts';
-import { plural } from '../../history/display.ts';
-import { isApplicationRun } from '../../reports/application/run-text.ts';
-import { withUnsyncedWrites } from '../../reports/cluster/cluster-events.ts';
-import { causalPastOf } from '../../reports/explain/causal-past.ts';
-import { type CheckedResults, evidenceExtent } from '../../reports/explain/headline.ts';
-import { traceOfRun } from '../../reports/explain/run-trace.ts';
-import { shrunkFacts } from '../../reports/explain/shrunk-headline.ts';
-import type { Lines } from '../../reports/explain/spans.ts';
-import { describeStates } from '../../reports/explain/state-table.ts';
-import { StepLog } from '../../reports/explain/step-log.ts';
-import type { TracedRun } from '../../reports/explain/trace-events.ts';
-import type { StoredRun } from '../../reports/store/store.ts';
-import type { TestedRun } from '../runs/perform.ts';
-import type { Explainer } from '../runs/stored-run.ts';
+import { registerCredentialsOf } from '../../../application/credentials/credential-finder.ts';
+import { isSql } from '../../../application/sql/short-sql.ts';
+import { loadSqlParser } from '../../../application/sql/sql-parser.ts';
+import type { ProgramStep } from '../../../harness/recording/program-steps.ts';
+import { maskedHistory } from '../../../harness/results/run-secrets.ts';
+import type { Journal } from '../../../harness/run/interfaces.ts';
+import type { Registry } from '../../../harness/run/resolved-test.ts';
+import { readTimedStep } from '../../../harness/schedule/step-syntax.ts';
+import { nodeIdsOf, type TestSpec } from '../../../harness/spec/spec.ts';
+import { broadcast } from '../../../harness/support/broadcast.ts';
+import { plural } from '../../../history/display.ts';
+import { isApplicationRun } from '../../../reports/application/run-text.ts';
+import { withUnsyncedWrites } from '../../../reports/cluster/cluster-events.ts';
+import { causalPastOf } from '../../../reports/explain/causal-past.ts';
+import { type CheckedResults, evidenceExtent } from '../../../reports/explain/headline.ts';
+import { traceOfRun } from '../../../reports/explain/run-trace.ts';
+import { shrunkFacts } from '../../../reports/explain/shrunk-headline.ts';
+import type { Lines } from '../../../reports/explain/spans.ts';
+import { describeStates } from '../../../reports/explain/state-table.ts';
+import { StepLog } from '../../../reports/explain/step-log.ts';
+import type { TracedRun } from '../../../reports/explain/trace-events.ts';
+import type { StoredRun } from '../../../reports/store/store.ts';
+import type { TestedRun } from '../perform.ts';
+import type { Explainer } from '../stored-run.ts';
 
 const eventsInTerminal = 70;
 /** For a long trace of a symptom of a broken invariant, which is a finding with a trace of its own. */
@@ -109,8 +109,8 @@ export class FindingExplainer implements Explainer {
     const isOfApplication = isApplicationRun(outcome);
     if (steps === undefined || (!isOfApplication && isSmallest === undefined)) return traced;
     const withExperiments = isOfApplication
-      ? (await import('../explore/application-cause.ts')).withCause
-      : (await import('../explore/cluster-cause.ts')).withClusterCause;
+      ? (await import('./application-cause.ts')).withCause
+      : (await import('./cluster-cause.ts')).withClusterCause;
     return withExperiments(traced, steps, registry, { signal, notify, experimentsMs }).catch((error) => {
       broadcast('warning', `ftest could not look for the cause of the failure: ${error}`);
       return traced;

@@ -1,20 +1,20 @@
 /** Connects the search for the cause of an application's failure to the simulator. */
 
-import { shownStep } from '../../application/causes/step-details.ts';
-import { registerCredentialsOf } from '../../application/credentials/credential-finder.ts';
-import { readAudit } from '../../application/sql/audit-file.ts';
-import { loadSqlParser } from '../../application/sql/sql-parser.ts';
-import { CauseSearch } from '../../explore/causes/cause-search.ts';
-import { isSameViolation, violationOf } from '../../explore/runs/violation.ts';
-import { type ChangedRun, inconclusive } from '../../harness/explanations/application-trace.ts';
-import type { ProgramStep } from '../../harness/recording/program-steps.ts';
-import { sumOf } from '../../harness/results/boot-plan.ts';
-import { unrecorded } from '../../harness/run/memory-journal.ts';
-import type { Registry } from '../../harness/run/resolved-test.ts';
-import { type Intervention } from '../../harness/spec/intervention.ts';
-import { nodeIdsOf } from '../../harness/spec/spec.ts';
-import { applicationTraceOf } from '../../reports/explain/application-steps.ts';
-import { performUnwatched, type TestedRun } from '../runs/perform.ts';
+import { shownStep } from '../../../application/causes/step-details.ts';
+import { registerCredentialsOf } from '../../../application/credentials/credential-finder.ts';
+import { readAudit } from '../../../application/sql/audit-file.ts';
+import { loadSqlParser } from '../../../application/sql/sql-parser.ts';
+import { CauseSearch } from '../../../explore/causes/cause-search.ts';
+import { isSameViolation, violationOf } from '../../../explore/runs/violation.ts';
+import { type ChangedRun, inconclusive } from '../../../harness/explanations/application-trace.ts';
+import type { ProgramStep } from '../../../harness/recording/program-steps.ts';
+import { sumOf } from '../../../harness/results/boot-plan.ts';
+import { unrecorded } from '../../../harness/run/memory-journal.ts';
+import type { Registry } from '../../../harness/run/resolved-test.ts';
+import type { Intervention } from '../../../harness/spec/intervention.ts';
+import { nodeIdsOf } from '../../../harness/spec/spec.ts';
+import { applicationTraceOf } from '../../../reports/explain/application-steps.ts';
+import { performUnwatched, type TestedRun } from '../perform.ts';
 import type { ExperimentControls } from './experiment-controls.ts';
 
 /** The number of experiments for one failure. It is lower if each has to boot a large application. */

@@ -1,8 +1,8 @@
 /** Tests which runs count as evidence for the cause of an application's failure. */
 
 import { expect, test } from 'vitest';
-import { defaultSpec } from '../../harness/spec/spec.ts';
-import { History } from '../../history/history.ts';
+import { defaultSpec } from '../../../harness/spec/spec.ts';
+import { History } from '../../../history/history.ts';
 import { withCause } from './application-cause.ts';
 
 const sql = 'INSERT INTO orders VALUES (1)';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { entriesOf, withScheduleOf } from '../../explore/space/site-schedules.ts';
-import { defaultSpec } from '../../harness/spec/spec.ts';
-import { History } from '../../history/history.ts';
-import { describeClusterCause } from '../../reports/explain/cluster-cause-text.ts';
+import { entriesOf, withScheduleOf } from '../../../explore/space/site-schedules.ts';
+import { defaultSpec } from '../../../harness/spec/spec.ts';
+import { History } from '../../../history/history.ts';
+import { describeClusterCause } from '../../../reports/explain/cluster-cause-text.ts';
 import { withClusterCause } from './cluster-cause.ts';
 
 const registry = { targets: new Map() };

@@ -1,4 +1,4 @@
-import type { performUnwatched } from '../runs/perform.ts';
+import type { performUnwatched } from '../perform.ts';
 
 /** The caller's control over the experiments that look for a cause. */
 export interface ExperimentControls {

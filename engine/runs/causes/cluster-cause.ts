@@ -1,25 +1,25 @@
 /** Connects the experiments that explain a cluster's finding to the simulator. */
 
-import { compareLogs } from '../../explore/causes/compare-logs.ts';
-import { findCrashWindow } from '../../explore/causes/crash-window-search.ts';
-import { hasSameCrashes, type Repeat, type RepeatedRun, type SteppedRun } from '../../explore/causes/experiments.ts';
-import { findNeighbours, type Neighbours } from '../../explore/causes/neighbours.ts';
-import { type AcknowledgedOp, findUnsyncedWrites } from '../../explore/causes/unsynced-writes-search.ts';
-import { isSameViolation, type Violation, violationOf } from '../../explore/runs/violation.ts';
-import { entriesOf } from '../../explore/space/site-schedules.ts';
-import { isConfirmed } from '../../harness/explanations/crash-window.ts';
-import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
-import type { Results } from '../../harness/results/results.ts';
-import { skipsMore } from '../../harness/results/skipped-checks.ts';
-import { unrecorded } from '../../harness/run/memory-journal.ts';
-import type { Registry } from '../../harness/run/resolved-test.ts';
-import { episodeFaultsOf } from '../../harness/schedule/episodes/episode-syntax.ts';
-import { faultOpsOf } from '../../harness/spec/fault.ts';
-import type { TestSpec } from '../../harness/spec/spec.ts';
-import { type TuningParameter, tuningParametersOf } from '../../node-contract/system.ts';
-import { hasOnlyNativeNodes } from '../../reports/explain/cluster-cause-text.ts';
-import { describeSpan, spansOf } from '../../reports/explain/spans.ts';
-import { performUnwatched, type TestedRun } from '../runs/perform.ts';
+import { compareLogs } from '../../../explore/causes/compare-logs.ts';
+import { findCrashWindow } from '../../../explore/causes/crash-window-search.ts';
+import { hasSameCrashes, type Repeat, type RepeatedRun, type SteppedRun } from '../../../explore/causes/experiments.ts';
+import { findNeighbours, type Neighbours } from '../../../explore/causes/neighbours.ts';
+import { type AcknowledgedOp, findUnsyncedWrites } from '../../../explore/causes/unsynced-writes-search.ts';
+import { isSameViolation, type Violation, violationOf } from '../../../explore/runs/violation.ts';
+import { entriesOf } from '../../../explore/space/site-schedules.ts';
+import { isConfirmed } from '../../../harness/explanations/crash-window.ts';
+import { type ProgramStep, shortened } from '../../../harness/recording/program-steps.ts';
+import type { Results } from '../../../harness/results/results.ts';
+import { skipsMore } from '../../../harness/results/skipped-checks.ts';
+import { unrecorded } from '../../../harness/run/memory-journal.ts';
+import type { Registry } from '../../../harness/run/resolved-test.ts';
+import { episodeFaultsOf } from '../../../harness/schedule/episodes/episode-syntax.ts';
+import { faultOpsOf } from '../../../harness/spec/fault.ts';
+import type { TestSpec } from '../../../harness/spec/spec.ts';
+import { type TuningParameter, tuningParametersOf } from '../../../node-contract/system.ts';
+import { hasOnlyNativeNodes } from '../../../reports/explain/cluster-cause-text.ts';
+import { describeSpan, spansOf } from '../../../reports/explain/spans.ts';
+import { performUnwatched, type TestedRun } from '../perform.ts';
 import type { ExperimentControls } from './experiment-controls.ts';
 import { ExperimentProgress } from './experiment-progress.ts';
 

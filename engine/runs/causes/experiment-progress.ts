@@ -1,6 +1,6 @@
 /** Reports the progress of the experiments that explain a finding, which can take minutes. */
 
-import { plural } from '../../history/display.ts';
+import { plural } from '../../../history/display.ts';
 
 const reportEveryMs = 15_000;
 

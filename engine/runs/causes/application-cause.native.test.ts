@@ -7,9 +7,9 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { temporaryFolder } from '../../cli/testing/ftest.ts';
-import { isThorough, sampled } from '../../dev/testing/cases.ts';
-import { defineScenario, defineTarget, run } from '../../index.ts';
+import { temporaryFolder } from '../../../cli/testing/ftest.ts';
+import { isThorough, sampled } from '../../../dev/testing/cases.ts';
+import { defineScenario, defineTarget, run } from '../../../index.ts';
 
 const store = temporaryFolder();
 const fixture = (name) => join(import.meta.dirname, 'testing/causes', name);
