@@ -9,65 +9,76 @@ import { describe, expect, test } from 'vitest';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-/** The modules that each module may import. `entry` covers cli/, arbitraries/, and the root files. */
+const core = ['history', 'node-contract', 'checkers', 'harness'];
+const withApplication = [...core, 'application'];
+const belowEngine = [
+  ...withApplication,
+  ...['targets', 'targets/real', 'nemesis', 'workloads', 'runtime', 'explore', 'reports', 'history-check'],
+];
+
+/** The modules that each module may import. `entry` covers the front ends: the root files and `entryFolders`. */
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   history: [],
   'node-contract': [],
   checkers: ['history'],
   targets: ['node-contract'],
   harness: ['history', 'node-contract', 'checkers'],
-  nemesis: ['history', 'node-contract', 'checkers', 'harness'],
-  workloads: ['history', 'node-contract', 'checkers', 'harness'],
-  runtime: ['history', 'node-contract', 'checkers', 'harness'],
-  explore: ['history', 'node-contract', 'checkers', 'harness', 'runtime'],
-  'targets/real': ['history', 'node-contract', 'checkers', 'harness'],
-  reports: ['history', 'node-contract', 'checkers', 'harness'],
-  'history-check': ['history', 'node-contract', 'checkers', 'harness'],
+  application: core,
+  nemesis: core,
+  workloads: core,
+  'history-check': core,
+  runtime: withApplication,
+  'targets/real': withApplication,
+  reports: withApplication,
   'reports/client': [],
+  explore: [...withApplication, 'runtime'],
+  engine: belowEngine,
+  races: [...withApplication, 'targets/real', 'runtime', 'reports', 'engine'],
+  suite: [...core, 'runtime', 'reports', 'engine'],
   playground: [
-    'history',
-    'node-contract',
-    'checkers',
-    'targets',
-    'harness',
-    'nemesis',
-    'workloads',
-    'runtime',
-    'explore',
-    'reports',
+    ...belowEngine.filter((name) => !['targets/real', 'history-check'].includes(name)),
     'reports/client',
     'engine',
   ],
+  entry: [...belowEngine, 'engine', 'races', 'suite', 'entry'],
+};
+
+/** The subfolders of a module, from the lowest. Each imports only earlier ones. */
+const innerLayers: Readonly<Record<string, readonly string[]>> = {
+  harness: [
+    ...['diagnostics', 'support', 'spec', 'options', 'secrets', 'generators', 'recording', 'explanations'],
+    ...['systems', 'scenarios', 'schedule', 'parts', 'results', 'run'],
+  ],
+  application: ['values', 'sql', 'http', 'credentials', 'statements', 'causes'],
   engine: [
-    'history',
-    'node-contract',
-    'checkers',
-    'targets',
-    'targets/real',
-    'harness',
-    'nemesis',
-    'workloads',
-    'runtime',
-    'explore',
-    'reports',
-    'history-check',
+    ...['options', 'inputs', 'config', 'spec', 'simulator', 'queue', 'searches', 'runs', 'check', 'explore'],
+    ...['replay', 'machine', 'catalog', 'workers'],
   ],
-  entry: [
-    'history',
-    'node-contract',
-    'checkers',
-    'targets',
-    'targets/real',
-    'harness',
-    'nemesis',
-    'workloads',
-    'runtime',
-    'explore',
-    'reports',
-    'history-check',
-    'engine',
-    'entry',
-  ],
+  races: ['serial', 'model', 'harvest', 'trial', 'search', 'report', 'command'],
+  suite: ['model', 'run', 'search', 'report', 'command'],
+};
+
+/** The only files that load a product or a folder of engine/ from below, with what they load on demand. */
+const registries: Readonly<Record<string, readonly string[]>> = {
+  'engine/registry.ts': ['races/driver.ts', 'engine/simulator/runtime.ts'],
+  'engine/search-kinds.ts': ['races/kind.ts', 'suite/kind.ts'],
+};
+
+/** The shared files whose code names a product, apart from the registries and engine/options/. */
+const namesProduct: Readonly<Record<string, string>> = {
+  'engine/command-names.ts': 'lists the commands, apart from the table of options so that the launcher stays small',
+  'engine/progress.ts': 'has the released names of progress events',
+  'engine/explore/explore.ts': 'refuses the options of a suite, which share the command explore',
+  'engine/replay/replay.ts': 'has the released type of the options of replay',
+  'engine/searches/replayed-file.ts': 'has the released fields of the results of replay',
+  'engine/spec/prepare-test.ts': 'has the names of commands as a type',
+  'harness/spec/spec.ts': 'carries the input of a driver',
+  'harness/scenarios/scenario.ts': 'carries the report of a driver',
+  'harness/results/results.ts': 'carries the report of a driver',
+  'runtime/servers/run-driver.ts': 'carries the report of a driver',
+  'runtime/servers/system-nodes.ts': 'carries the report of a driver',
+  'harness/systems/server-definition.ts': 'has the released field isRaceSearch',
+  'targets/real/databases/postgres.ts': "reads isRaceSearch, as a user's plan may",
 };
 
 /**
@@ -79,13 +90,12 @@ const withinCheckers: Readonly<Record<string, readonly string[]>> = {
   linearizable: ['models'],
   transactional: ['models'],
   sequential: ['models'],
-  serial: [],
   session: ['models'],
   properties: ['models'],
 };
 
 /** Folders that are entry points, like the root files. */
-const entryFolders = new Set(['cli', 'arbitraries']);
+const entryFolders = new Set(['cli', 'arbitraries', 'test-runners']);
 
 /** Folders that are exempt from the import rules. */
 const aside = new Set(['node_modules', 'dist', 'store', 'coverage', 'docs', 'dev', 'examples']);
@@ -96,6 +106,7 @@ const dataShapes = new Set([
   'reports/client -> checkers',
   'reports/client -> harness',
   'reports/client -> history',
+  'reports/client -> application',
 ]);
 
 /** Modules whose behaviour must depend only on their input and the seed. */
@@ -105,9 +116,12 @@ const deterministicModules = [
   'targets',
   'checkers',
   'harness',
+  'application',
   'nemesis',
   'workloads',
   'explore',
+  ...['serial', 'model', 'search'].map((name) => `races/${name}`),
+  ...['model', 'search'].map((name) => `suite/${name}`),
   'runtime/sim/timed',
   'runtime/sim/any-order',
 ];
@@ -125,7 +139,7 @@ const realTimeAllowed: Readonly<Record<string, readonly string[]>> = {
   'harness/support/deadline.ts': ['setTimeout'],
   'harness/run/run.ts': ['performance', 'Date'],
   // Date.UTC and Date.parse do not read the clock.
-  'races/serial/times.ts': ['Date'],
+  'application/values/times.ts': ['Date'],
   'history/dates.ts': ['Date'],
 };
 
@@ -141,6 +155,7 @@ interface SourceFile {
 interface Import {
   readonly specifier: string;
   readonly typeOnly: boolean;
+  readonly isDynamic?: boolean;
 }
 
 const tokens = /\/\*[\s\S]*?\*\/|\/\/[^\n]*|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|[^`\\])*`/g;
@@ -162,7 +177,7 @@ function importsOf(text: string): Import[] {
     found.push({ specifier: match[2] as string, typeOnly: false });
   }
   for (const match of code.matchAll(/\bimport\s*\(\s*(?:(['"`])([^'"`$]+)\1|([^)]*))/g)) {
-    found.push({ specifier: match[2] ?? `(${match[3]?.trim() ?? ''})`, typeOnly: false });
+    found.push({ specifier: match[2] ?? `(${match[3]?.trim() ?? ''})`, typeOnly: false, isDynamic: true });
   }
   for (const match of code.matchAll(/\bnew URL\(\s*(['"])([^'"]+)\1\s*,\s*import\.meta\.url/g)) {
     found.push({ specifier: match[2] as string, typeOnly: false });
@@ -226,22 +241,49 @@ function arrowViolations({ path, text }: SourceFile): string[] {
   const allowed = mayImport[from];
   if (allowed === undefined) return [`${path} is not in the layer table`];
   const violations: string[] = [];
-  for (const { specifier, typeOnly } of importsOf(text)) {
+  for (const { specifier, typeOnly, isDynamic } of importsOf(text)) {
     // A cached script cannot import its packages itself. The imports in its source are checked there.
     if (path === 'harness/support/cached-script.ts' && specifier === '(id)') continue;
     if (specifier.startsWith('(')) violations.push(`${path} imports an expression: ${specifier}`);
     if (!specifier.startsWith('.')) continue;
     const target = join(dirname(path), specifier);
     const to = moduleOf(target);
-    if (target.startsWith('..') || ['package.json', './'].includes(target) || to === from) continue;
-    // A config file that imports 'ftest' gets the running package.
-    if (path === 'engine/config/config.ts' && target === 'index.ts') continue;
+    if (target === 'index.ts') violations.push(`${path} imports index.ts`);
+    if (target.startsWith('..') || ['package.json', './', 'index.ts'].includes(target) || to === from) continue;
+    if (isDynamic && registries[path]?.includes(target)) continue;
+    if (typeOnly && /^(?:races|suite)\/model\//.test(target) && !['races', 'suite'].includes(from)) continue;
     if (typeOnly && dataShapes.has(`${from} -> ${to}`)) continue;
     if (to === undefined || !allowed.includes(to))
       violations.push(`${path} (${from}) imports ${target} (${to ?? 'aside'})`);
   }
   return violations;
 }
+
+/**
+ * Returns the imports that go against `innerLayers`. The files directly in engine/ are below its folders, and may import only their
+ * types. Those directly in a product are above its folders.
+ */
+function layerViolations({ path, text }: SourceFile): string[] {
+  const [module = ''] = path.split('/');
+  const layers = innerLayers[module];
+  if (layers === undefined) return [];
+  const folderOf = (file: string): string | undefined => /^[^/]+\/([^/]+)\//.exec(file)?.[1];
+  const rootRank = module === 'engine' ? -1 : layers.length;
+  const rankOf = (file: string): number => (folderOf(file) ? layers.indexOf(folderOf(file)!) : rootRank);
+  if (folderOf(path) !== undefined && rankOf(path) < 0) return [`${path} is in an unknown folder of ${module}/`];
+  return importsOf(text).flatMap(({ specifier, typeOnly, isDynamic }) => {
+    const target = join(dirname(path), specifier);
+    if (!specifier.startsWith('.') || !target.startsWith(`${module}/`) || rankOf(target) <= rankOf(path)) return [];
+    const isAllowed = rankOf(path) < 0 && (typeOnly || (isDynamic && registries[path]?.includes(target)));
+    return isAllowed ? [] : [`${path} imports ${target}`];
+  });
+}
+
+/** Whether code outside its imports and comments uses a name of `races` or of suites. */
+const mentionsProduct = (text: string): boolean =>
+  /\.trial\b|\btrial\??:|'trial'\]|[hH]arvest(?:[A-Z?]|ed[A-Z])|\.harvest\b|RaceSearch|\brace\?:|'(?:races|suite)'|\.suite\b/.test(
+    withoutComments(text).replace(/^import[^;]*;/gm, ''),
+  );
 
 /** Returns a deterministic file's uses of clocks, randomness, and engine-dependent functions. */
 function realTimeViolations({ path, text }: SourceFile): string[] {
@@ -312,6 +354,49 @@ describe('imports between modules', () => {
     expect(arrowViolations({ path: 'cli/x.ts', text: `import '../targets/reference/raft/raft.ts';` })).toEqual([]);
   });
 
+  test('no file imports index.ts', () => {
+    for (const path of ['engine/x.ts', 'cli/x.ts', 'races/x.ts'])
+      expect(arrowViolations({ path, text: `await import('../index.ts');` }), path).toHaveLength(1);
+  });
+
+  test.each([
+    [0, 'harness/x.ts', `import type { Trial } from '../races/model/trial.ts';`],
+    [1, 'harness/x.ts', `import { hasFullyPassed } from '../races/model/verdict.ts';`],
+    [1, 'engine/x.ts', `import type { BuiltSuite } from '../suite/command/built-suite.ts';`],
+    [0, 'engine/search-kinds.ts', `await import('../races/kind.ts');`],
+    [1, 'engine/search-kinds.ts', `import '../races/kind.ts';`],
+    [1, 'engine/x.ts', `await import('../races/kind.ts');`],
+    [1, 'suite/x.ts', `import type { Trial } from '../races/model/trial.ts';`],
+  ])('only the registries load a product: %d violations in %s with %s', (count, path, text) => {
+    expect(arrowViolations({ path, text })).toHaveLength(count);
+  });
+
+  test('shared code names a product only for a listed reason', () => {
+    const isShared = (path: string): boolean =>
+      !['races', 'suite', 'entry'].includes(moduleOf(path)!) &&
+      !(path in registries) &&
+      !path.startsWith('engine/options/');
+    const naming = sourceFiles().filter(({ path, text }) => isShared(path) && mentionsProduct(text));
+    expect(naming.map(({ path }) => path)).toEqual(Object.keys(namesProduct).sort());
+  });
+
+  test('subfolders import in one direction', () => {
+    expect(sourceFiles().flatMap(layerViolations)).toEqual([]);
+    for (const [path, text] of [
+      ['harness/spec/x.ts', `import type { Results } from '../results/results.ts';`],
+      ['engine/runs/x.ts', `await import('../explore/explore.ts');`],
+      ['engine/x.ts', `import './runs/run.ts';`],
+      ['races/command/x.ts', `import '../kind.ts';`],
+      ['harness/helpers/x.ts', ''],
+    ])
+      expect(layerViolations({ path, text }), path).toHaveLength(1);
+  });
+
+  test.each(Object.entries(innerLayers))('%s/README.md lists its folders in that order', (module, layers) => {
+    const page = readFileSync(join(root, module, 'README.md'), 'utf8');
+    expect([...page.matchAll(/^\| `([a-z-]+)\/` /gm)].map((row) => row[1])).toEqual(layers);
+  });
+
   test('the folders of checkers/ share only models/', () => {
     const files = sourceFiles();
     expect(files.flatMap(checkerArrowViolations)).toEqual([]);
@@ -356,15 +441,20 @@ describe('imports between modules', () => {
     expect(arrowViolations({ path: 'helpers/x.ts', text: '' })).toHaveLength(1);
   });
 
-  test('docs/ARCHITECTURE.md has the same table', () => {
-    const page = readFileSync(join(root, 'docs/ARCHITECTURE.md'), 'utf8');
-    const rows = [...page.matchAll(/^\| `([a-z/-]+)` +\| \d +\| ([^|]*) \|/gm)].map((row) => [
-      row[1] as string,
-      [...(row[2] as string).matchAll(/`([a-z/-]+)`/g)].map((name) => name[1] as string),
-    ]);
-    const documented = Object.fromEntries(rows) as Record<string, string[]>;
-    const { entry: _, engine: __, playground: ___, ...modules } = mayImport;
+  test('the manual has the same tables', () => {
+    const namesIn = (cell: string): string[] =>
+      [...cell.replace('the core', `\`${core.join('` `')}\``).matchAll(/`([a-z/-]+)`/g)].map(
+        (name) => name[1] as string,
+      );
+    const rows = [
+      ...readFileSync(join(root, 'docs/ARCHITECTURE.md'), 'utf8').matchAll(/^\| `([a-z/-]+)` +\| ([^|]*) \|/gm),
+    ];
+    const documented = Object.fromEntries(
+      rows.map((row) => [row[1], row[2].includes('all of the above') ? belowEngine : namesIn(row[2])]),
+    );
+    const { entry: _, playground: __, ...modules } = mayImport;
     expect(documented).toEqual(modules);
+    const page = readFileSync(join(root, 'checkers/README.md'), 'utf8');
     const inner = [...page.matchAll(/^\| `checkers\/([a-z]+)` +\| ([^|]*) \|/gm)].map((row) => [
       row[1] as string,
       [...(row[2] as string).matchAll(/`checkers\/([a-z]+)`/g)].map((name) => name[1] as string),

@@ -7,7 +7,7 @@ import { builtInTargets } from '../../engine/registry.ts';
 import { partitionNames } from '../../nemesis/options.ts';
 import { readExports } from './declarations.ts';
 import { anchorOf } from './markdown.ts';
-import { pages, readPage, regeneratePage, root } from './pages.ts';
+import { folderPages, pages, readPage, regeneratePage, root } from './pages.ts';
 
 const prose = (page) => readPage(page).replace(/^```[\s\S]*?^```$/gm, '');
 
@@ -26,7 +26,7 @@ test('generated parts are up to date; `npm run docs` regenerates them', () => {
 
 test('every link leads to an existing file and heading', () => {
   const isBroken = ([path, anchor]) => !existsSync(join(root, path)) || (anchor && !anchorsOf(path).includes(anchor));
-  const broken = pages().flatMap((page) =>
+  const broken = [...pages(), ...folderPages()].flatMap((page) =>
     linksOf(page)
       .filter(isBroken)
       .map((link) => `${page}: ${link.join('#')}`),

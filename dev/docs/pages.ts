@@ -13,6 +13,15 @@ import { targetPart } from './target-parts.ts';
 
 export { root };
 
+/** The design notes beside the code. They are not a part of the package. */
+export const folderPages = (): readonly string[] =>
+  execFileSync('git', ['ls-files', '*/README.md', ':!docs', ':!examples', ':!dev', ':!*/testing/*'], {
+    cwd: root,
+    encoding: 'utf8',
+  })
+    .trim()
+    .split('\n');
+
 /** The paths of all pages, relative to the root of the repository. */
 export const pages = (): readonly string[] => [
   'README.md',

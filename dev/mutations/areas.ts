@@ -34,7 +34,8 @@ const causes: Area = {
     ...sourcesIn('engine/runs/causes', 'cluster-cause'),
     ...sourcesIn('explore/causes', 'cause-search', 'crash-window-search', 'unsynced-writes-search'),
     ...sourcesIn('races/search', 'race-cause', 'jobs/repetition-cause'),
-    ...sourcesIn('application/causes', 'conflict', 'conflict-cause', 'crash-window', 'fault-cause'),
+    ...sourcesIn('application/causes', 'conflict', 'conflict-cause', 'fault-cause'),
+    ...sourcesIn('harness/explanations', 'crash-window'),
   ],
   tests: ['cause', 'experiments', '.recorded.'],
 };

@@ -33,8 +33,8 @@ export interface SkippedWorkload {
   readonly reproduce?: string;
 }
 
-/** The ops of a trial rarely overlap, so that a race is left for the search to find. */
-const trialLoad = { rate: 20, timeLimitMs: 3000, nemesisIntervalMs: defaultNemesisIntervalMs(3000) };
+/** The ops of a check rarely overlap, so that a race is left for the search to find. */
+const checkLoad = { rate: 20, timeLimitMs: 3000, nemesisIntervalMs: defaultNemesisIntervalMs(3000) };
 const reasonLengthMax = 300;
 
 /** Tries each workload that the target has not declared in a short run without faults, and returns those that fail. */
@@ -57,7 +57,7 @@ export async function skippedWorkloads(
     if (signal.aborted) break;
     const failure =
       system.workloads === undefined
-        ? await failureOfTrial(trialOf(prepared, workload), prepared, searchers, signal)
+        ? await failureOfCheck(checkSpecOf(prepared, workload), prepared, searchers, signal)
         : { reason: `it is not among the workloads of ${system.name}` };
     if (failure === 'not-started') return undeclared.map(({ name }) => ({ workload: name, reason: notStarted }));
     if (failure !== undefined) skipped.push({ workload, ...failure });
@@ -77,30 +77,30 @@ function declares(system: TestedSystem, { name, service, scenario }: Workload): 
   return isBuiltIn || name === service || system.guarantees.some(({ property }) => property === name);
 }
 
-function trialOf(
+function checkSpecOf(
   { spec: { paced: _, schedule: __, ...spec }, test }: PreparedTest<'explore'>,
   workload: string,
 ): TestSpec {
   const pausesBetweenRounds =
     !capabilitiesOf(spec.runtime).virtualTime && pauseBetweenRoundsMs(spec, test.system) !== undefined;
-  const trial = withOptions({ ...spec, ...trialLoad, workload, nemesis: [] }, { strict: false });
-  return withoutUnusedOptions(withDefaultOptions(trial, { settleMs: pausesBetweenRounds ? 2000 : undefined }));
+  const check = withOptions({ ...spec, ...checkLoad, workload, nemesis: [] }, { strict: false });
+  return withoutUnusedOptions(withDefaultOptions(check, { settleMs: pausesBetweenRounds ? 2000 : undefined }));
 }
 
-/** A client's gap shows with every seed, so a simulated trial gets a second one. */
-async function failureOfTrial(
-  trial: TestSpec,
+/** A client's gap shows with every seed, so a simulated check gets a second one. */
+async function failureOfCheck(
+  check: TestSpec,
   { registry }: PreparedTest<'explore'>,
   searchers: Searchers,
   signal: AbortSignal,
 ): Promise<Omit<SkippedWorkload, 'workload'> | 'not-started' | undefined> {
   let problem: string | undefined;
   try {
-    resolveTest(trial, registry);
-    const seeds = capabilitiesOf(trial.runtime).deterministic ? [(trial.seed + 1) % 2 ** 32, trial.seed] : [trial.seed];
+    resolveTest(check, registry);
+    const seeds = capabilitiesOf(check.runtime).deterministic ? [(check.seed + 1) % 2 ** 32, check.seed] : [check.seed];
     for (const seed of seeds) {
       const report = (await searchers.run(
-        { job: { spec: { ...trial, seed }, runs: 1, before: 0 } },
+        { job: { spec: { ...check, seed }, runs: 1, before: 0 } },
         signal,
       )) as JobReport;
       const outcomes = [...report.inconclusiveRuns, ...report.findings.map(({ violation }) => violation)];
@@ -114,7 +114,7 @@ async function failureOfTrial(
     problem = error.message;
   }
   const reason = `it failed a trial without faults: ${displayText(truncate(problem ?? '', reasonLengthMax))}`;
-  return { reason, reproduce: reproduceCommand(trial) };
+  return { reason, reproduce: reproduceCommand(check) };
 }
 
 /** A known limitation is not a failure, because the client has done its part. */

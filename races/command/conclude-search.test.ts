@@ -1,12 +1,11 @@
-import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { githubReportOf } from '../../cli/terminal/races-output.ts';
 import { temporaryFolder } from '../../cli/testing/ftest.ts';
-import { ftestHere, rejection } from '../../cli/testing/here.ts';
+import { ftestHere } from '../../cli/testing/here.ts';
 import { errorWith } from '../../dev/testing/error-with.ts';
-import { createStoreServer } from '../../reports/server/store-server.ts';
+import { readJson } from '../../reports/store/recorded-run.ts';
 import { sampleFinding, samplePair, sampleSearch, step } from '../report/testing/sample-races.ts';
 import { concludeSearch } from './conclude-search.ts';
 import { readFindingFile } from './finding-file.ts';
@@ -92,33 +91,10 @@ test('source excerpts are masked, and can be turned off', async () => {
   const source = join(cwd, 'db.js:2');
   const steps = [step(0, 'SELECT 1', { source }), step(0, 'SELECT 2', { source: 'missing.js:1' })];
   const excerptsWith = async (options) =>
-    readSearch((await conclude({ findings: [{ ...sampleFinding, steps }] }, options)).store).excerpts;
+    readJson(join((await conclude({ findings: [{ ...sampleFinding, steps }] }, options)).store, 'race-search.json'))
+      .excerpts;
   expect(await excerptsWith({})).toEqual({
     [source]: { firstLine: 1, line: 2, lines: ['connect("postgres://shop:***@db");', 'query();'] },
   });
   expect(await excerptsWith({ source: false })).toEqual({});
-});
-
-test('other commands handle a stored search, or say why they cannot', async () => {
-  const results = await conclude({});
-  const run = (command) => ftestHere([command, 'store/latest'], { cwd, environment: { CI: '1' } });
-  expect(await run('open')).toMatchObject(rejection('file-access', 'report'));
-  expect(await run('report')).toMatchObject({ code: 0 });
-  expect(await run('open')).toMatchObject({ code: 0, stdout: expect.stringContaining('index.html') });
-  for (const command of ['check', 'shrink', 'playground', 'replay'])
-    expect(await run(command), command).toMatchObject(rejection('not-a-run', 'search for races'));
-  writeFileSync(join(results.store, 'race-search.json'), '{ "format": 2 }');
-  expect(await run('report')).toMatchObject(rejection('not-a-run', 'newer'));
-});
-
-test('the server lists a search, and renders its report', async () => {
-  const results = await conclude({ findings });
-  const server = createStoreServer(store).listen(0, '127.0.0.1');
-  onTestFinished(() => server.close().closeAllConnections());
-  await once(server, 'listening');
-  const get = async (path) => (await fetch(`http://127.0.0.1:${server.address().port}${path}`)).text();
-  const link = `/runs${results.store.slice(store.length)}/index.html`;
-  expect(await get('/')).toContain(link);
-  expect(await get('/tests/bank-races')).toContain('Tested pairs');
-  expect(await get(link)).toContain(sampleFinding.headline);
 });

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { temporaryFolder } from '../../cli/testing/ftest.ts';
+import { openSearch } from '../../engine/searches/stored-search.ts';
 import { createStoreServer } from './store-server.ts';
 
 const folder = temporaryFolder();
@@ -14,7 +15,7 @@ const series = 'raft-register-partition+kill';
 const recorded = fileURLToPath(new URL('../../cli/testdata/runs-of-format-1', import.meta.url));
 for (const name of ['valid', 'invalid']) cpSync(join(recorded, name), join(store, series, name), { recursive: true });
 
-const server = createStoreServer(store);
+const server = createStoreServer(store, openSearch);
 let port: number;
 beforeAll(async () => {
   server.listen(0, '127.0.0.1');

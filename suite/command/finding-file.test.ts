@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
+import { kindOfFinding } from '../../engine/searches/finding-file.ts';
 import { folderWith } from '../../targets/real/databases/testing/target.ts';
-import { formatSuiteFinding, isSuiteFindingFile, readSuiteFinding } from './finding-file.ts';
+import { formatSuiteFinding, readSuiteFinding } from './finding-file.ts';
 
 const place = { function: 'raft.(*Raft).apply', file: 'raft.go', line: 7, position: 'before a select' };
 const kept = {
@@ -31,7 +32,7 @@ const fileWith = (content) => `${folderWith({ 'a.yaml': content })}/a.yaml`;
 
 test('a finding reads as it was written, even if Windows has saved it', () => {
   for (const file of [fileWith(text), fileWith(`\ufeff${text.replaceAll('\n', '\r\n')}`)]) {
-    expect(isSuiteFindingFile(file)).toBe(true);
+    expect(kindOfFinding(file)?.findingKey).toBe('suite');
     expect(readSuiteFinding(file)).toEqual(kept);
   }
 });

@@ -1,6 +1,5 @@
 /** How the test programs of each framework list their tests, run one of them, and report that it was skipped. */
 import { orUndefined } from '../../harness/support/or-undefined.ts';
-import type { Framework } from './test-run.ts';
 
 export interface FrameworkRules {
   /** A text that every executable of the framework contains. */
@@ -103,7 +102,10 @@ const googletest: FrameworkRules = {
   wasSkipped: (output) => /^\[ {2}PASSED {2}\] 0 tests/m.test(output),
 };
 
-export const frameworks: Readonly<Record<Exclude<Framework, 'command'>, FrameworkRules>> = { go, rust, googletest };
+export const frameworks = { go, rust, googletest } as const;
+
+/** A program of no known framework is a `command`, which counts as one test. */
+export type Framework = keyof typeof frameworks | 'command';
 
 /** The lines with which the runtimes of Go, Rust, and C, and GoogleTest, report a crash or a failed assertion. */
 const symptoms =

@@ -1,4 +1,5 @@
 /** One run of a project's own test in the simulator, and its outcome, as plain data. */
+
 import {
   type CodePlace,
   type PlaceCensus,
@@ -6,9 +7,7 @@ import {
   type SourceFrame,
 } from '../../harness/recording/code-places.ts';
 import type { UnmodelledFeature } from '../../harness/results/unmodelled.ts';
-
-/** The kinds of test program whose tests ftest can list. Any other command is a single test. */
-export type Framework = 'go' | 'rust' | 'googletest' | 'command';
+import type { Framework } from './frameworks.ts';
 
 /** An executable with tests, as the suite's command starts it. */
 export interface TestProgram {

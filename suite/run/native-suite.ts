@@ -1,4 +1,5 @@
 /** Builds and lists a project's tests on this machine, and runs one there for comparison. Nothing reaches the network or the project's files. */
+
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join, relative } from 'node:path';
@@ -11,7 +12,7 @@ import { frameworks } from '../model/frameworks.ts';
 import { argumentsFor } from '../model/test-command.ts';
 import type { TestId, TestProgram } from '../model/test-run.ts';
 import { withIdleSignal } from './idle-watch.ts';
-import { Recorder } from './recorder.ts';
+import { callsTestTool, Recorder } from './recorder.ts';
 import { cargoFolder, directProgramOf, shellProgramOf, testProgramsOf } from './test-programs.ts';
 
 export interface SuiteSetting {
@@ -23,9 +24,6 @@ export interface SuiteSetting {
 const buildMsMax = 3_600_000;
 const listMsMax = 60_000;
 const commandNotFound = 127;
-
-/** Such a command is never run in the simulator as a whole, because it would compile there. */
-const callsTestTool = /(?:^|[\s/])(?:go|cargo)\s(?:.*\s)?(?:test|t)(?:\s|$)/;
 
 const quoted = ({ output }: EndedCommand): string =>
   output.map((line) => `\n  ${line.replaceAll('\t', '    ')}`).join('');

@@ -107,3 +107,6 @@ export class Recorder {
     };
   }
 }
+
+/** Such a command is never run in the simulator as a whole, because it would compile there. */
+export const callsTestTool = /(?:^|[\s/])(?:go|cargo)\s(?:.*\s)?(?:test|t)(?:\s|$)/;

@@ -15,8 +15,9 @@ import { basename, join, relative, resolve } from 'node:path';
 import { cacheFolder } from '../../harness/support/cache-folder.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { splitWords } from '../../harness/support/split-words.ts';
+import type { Framework } from '../model/frameworks.ts';
 import { frameworks } from '../model/frameworks.ts';
-import type { Framework, TestProgram } from '../model/test-run.ts';
+import type { TestProgram } from '../model/test-run.ts';
 import type { RecordedProgram } from './recorder.ts';
 
 /** The copy of an executable is removed when no search has used it for this long. */
