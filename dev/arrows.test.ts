@@ -446,8 +446,9 @@ describe('imports between modules', () => {
       [...cell.replace('the core', `\`${core.join('` `')}\``).matchAll(/`([a-z/-]+)`/g)].map(
         (name) => name[1] as string,
       );
+    const [, folders] = readFileSync(join(root, 'docs/ARCHITECTURE.md'), 'utf8').split('\n## ');
     const rows = [
-      ...readFileSync(join(root, 'docs/ARCHITECTURE.md'), 'utf8').matchAll(/^\| `([a-z/-]+)` +\| ([^|]*) \|/gm),
+      ...folders.matchAll(/^\| `([a-z/-]+)` +\| ([^|]*) \|/gm),
     ];
     const documented = Object.fromEntries(
       rows.map((row) => [row[1], row[2].includes('all of the above') ? belowEngine : namesIn(row[2])]),
