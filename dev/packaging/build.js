@@ -88,7 +88,7 @@ const separateViews = {
 
 const { dependencies, peerDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 /** Packages that are installed with ftest and therefore not bundled. */
-const installed = Object.keys({ ...dependencies, ...peerDependencies }).filter((name) => !name.includes('commander'));
+const installed = Object.keys({ ...dependencies, ...peerDependencies });
 
 /** The files that went into the bundles. */
 const inputs = [];

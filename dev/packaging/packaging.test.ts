@@ -19,6 +19,8 @@ function project(files) {
   return [root, Object.keys(files)];
 }
 
+const read = (path) => JSON.parse(readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8'));
+
 const pad = (version, folder = 'node_modules/pad') => ({
   [`${folder}/package.json`]: JSON.stringify({ name: 'pad', version, license: 'MIT' }),
 });
@@ -98,13 +100,31 @@ test('the build lists every bundled package with its version', () => {
   expect(JSON.parse(billOfMaterials(...project(pad('1.0.0')))).components).toEqual([
     { type: 'library', name: 'pad', version: '1.0.0', purl: 'pkg:npm/pad@1.0.0', licenses: [{ expression: 'MIT' }] },
   ]);
-  const read = (path) => JSON.parse(readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8'));
   const listed = read('dist/bundled-packages.cdx.json').components.map(({ name, version }) => `${name}@${version}`);
   const { devDependencies } = read('package.json');
   const bundled = ['ink', 'react', 'dockerode', '@grpc/grpc-js', 'uplot', 'yaml'].map(
     (name) => `${name}@${devDependencies[name]}`,
   );
   expect(listed).toEqual(expect.arrayContaining(bundled));
+});
+
+test('no bundled package is a runtime dependency', () => {
+  const bundled = read('dist/bundled-packages.cdx.json').components.map(({ name }) => name);
+  expect(Object.keys(read('package.json').dependencies).filter((name) => bundled.includes(name))).toEqual([]);
+});
+
+test('the type declarations import no package that users may lack', () => {
+  const dist = join(import.meta.dirname, '../../dist');
+  const { name, dependencies, peerDependencies } = read('package.json');
+  const available = [name, ...Object.keys({ ...dependencies, ...peerDependencies })];
+  const imported = readdirSync(dist, { recursive: true })
+    .filter((path) => /\.d\.c?ts$/.test(path))
+    .flatMap((path) => [
+      ...readFileSync(join(dist, path), 'utf8').matchAll(/(?:from |import\()['"](?!node:)([@\w-]+)/g),
+    ])
+    .map(([, each]) => each);
+  expect(imported).toContain('fast-check');
+  expect(imported.filter((each) => !available.includes(each))).toEqual([]);
 });
 
 test('no bundled CommonJS package is imported dynamically, because its chunk would have only a default export', () => {

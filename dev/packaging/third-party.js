@@ -29,6 +29,8 @@ export const requiredBuiltins = {
 /** The packages for Docker and gRPC, and the exports that ftest uses. They need a real `require`, so they share a CommonJS file. */
 const dockerExports = {
   dockerode: ['default'],
+  '@balena/dockerignore': ['default'],
+  'tar-stream': ['extract', 'pack'],
   '@grpc/grpc-js': ['Server', 'ServerCredentials'],
   '@grpc/proto-loader': ['fromJSON'],
   protobufjs: ['default'],
@@ -39,7 +41,8 @@ const dockerExports = {
 export const dockerPackages = (url) => ({
   name: 'docker-packages',
   setup({ onResolve, onLoad }) {
-    onResolve({ filter: /^(dockerode|protobufjs|@grpc\/)/ }, ({ path }) => ({ path, namespace: 'docker' }));
+    const filter = new RegExp(`^(${Object.keys(dockerExports).join('|')})$`);
+    onResolve({ filter }, ({ path }) => ({ path, namespace: 'docker' }));
     onLoad({ filter: /^/, namespace: 'docker' }, ({ path }) => ({
       contents: [
         `const loaded = process.getBuiltinModule('node:module').createRequire(import.meta.url)('${url}')['${path}']();`,
