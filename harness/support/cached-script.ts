@@ -7,6 +7,7 @@
  */
 import type { Stats } from 'node:fs';
 import { orUndefined } from './or-undefined.ts';
+import { writeAtomically } from './write-atomically.ts';
 
 export interface CachedScript<Exports> {
   readonly exports: Exports;
@@ -101,16 +102,10 @@ export function loadScript<Exports>(
     for (const path of fs.readdirSync(folder).map((each) => `${folder}/${each}`)) {
       if (path.startsWith(`${cacheFile}.`)) fs.rmSync(path, { force: true });
     }
-    const temporaryFile = `${cacheFile}.${process.pid}`;
-    const descriptor = fs.openSync(temporaryFile, 'wx', 0o644);
-    try {
-      fs.writeFileSync(descriptor, Buffer.concat([header, code, code]));
-      fs.fsyncSync(descriptor);
-      fs.renameSync(temporaryFile, cacheFile);
-    } finally {
-      fs.closeSync(descriptor);
-      fs.rmSync(temporaryFile, { force: true });
-    }
+    const content = Buffer.concat([header, code, code]);
+    const write = (partial: string): void =>
+      fs.writeFileSync(partial, content, { flag: 'wx', mode: 0o644, flush: true });
+    writeAtomically(cacheFile, write, `${cacheFile}.${process.pid}`);
   };
 
   const module = { exports: {} as Exports };

@@ -1,10 +1,9 @@
 /** The file in the store that sets the order of a target's next search. No problem with it can fail a search. */
 
-import { randomUUID } from 'node:crypto';
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { makeFolder } from '../../engine/runs/writable.ts';
-import { orUndefined } from '../../harness/support/or-undefined.ts';
+import { writeAtomically } from '../../harness/support/write-atomically.ts';
 import { isRecord } from '../../reports/explain/field-text.ts';
 import { fileName } from '../../reports/store/store.ts';
 import { emptyOrderState, type OrderState } from '../model/order-state.ts';
@@ -52,13 +51,10 @@ export class OrderFile {
     const earlier = typeof loaded === 'string' ? emptyOrderState : loaded;
     const routes = newestOf({ ...earlier.routes, ...update.routes });
     const pairs = newestOf({ ...earlier.pairs, ...update.pairs });
-    const partial = `${this.path}.${randomUUID()}`;
     try {
       makeFolder(dirname(this.path));
-      writeFileSync(partial, `${JSON.stringify({ format, routes, pairs })}\n`);
-      renameSync(partial, this.path);
+      writeAtomically(this.path, `${JSON.stringify({ format, routes, pairs })}\n`);
     } catch (error) {
-      orUndefined(() => rmSync(partial));
       const { code } = error as NodeJS.ErrnoException;
       this.#notify(`cannot write ${this.path} (${code}), so this search does not affect the order of the next`);
     }

@@ -1,13 +1,14 @@
 /** Keeps harvests in the user's cache. A folder appears by a rename, so no command sees a partial one. */
 
-import { createHash, randomUUID } from 'node:crypto';
-import { existsSync, readFileSync, statSync } from 'node:fs';
-import { mkdir, readdir, rename, rm, utimes, writeFile } from 'node:fs/promises';
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { readdir, rm, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { getOrInsert } from '../../checkers/group-by.ts';
 import { cacheFolder } from '../../harness/support/cache-folder.ts';
+import { writeAtomically } from '../../harness/support/write-atomically.ts';
 import { type TreeEntry, writeTree } from '../../runtime/disk/file-tree.ts';
 import type { GeneratedFile, MigratedData } from '../../runtime/servers/initial-data.ts';
 import type { DataCopy, Harvest, RequestContext } from '../model/harvest/harvest.ts';
@@ -63,26 +64,29 @@ export async function saveHarvest(
   inputs: string,
   { outputs, schemas, bytecode, ...harvest }: NewHarvest,
 ): Promise<string> {
-  const [folder, partial] = [join(parent(), hashOf(inputs)), join(parent(), randomUUID())];
-  await mkdir(partial, { recursive: true, mode: 0o700 });
-  if (outputs !== undefined) await writeFile(join(partial, outputsFile), gzipSync(serialize(outputs), { level: 1 }));
-  for (const [database, sql] of schemas ?? []) await writeFile(schemaFileOf(partial, database), sql);
-  if (bytecode !== undefined) {
-    await mkdir(bytecodeFolderOf(partial));
-    writeTree(bytecodeFolderOf(partial), bytecode);
+  const folder = join(parent(), hashOf(inputs));
+  const fill = (partial: string): void => {
+    mkdirSync(partial, { recursive: true, mode: 0o700 });
+    if (outputs !== undefined) writeFileSync(join(partial, outputsFile), gzipSync(serialize(outputs), { level: 1 }));
+    for (const [database, sql] of schemas ?? []) writeFileSync(schemaFileOf(partial, database), sql);
+    if (bytecode !== undefined) {
+      mkdirSync(bytecodeFolderOf(partial));
+      writeTree(bytecodeFolderOf(partial), bytecode);
+    }
+    const cases = harvest.cases.map(({ data, ...rest }) => {
+      const text = JSON.stringify(data);
+      const file = `${hashOf(text)}.json`;
+      writeFileSync(join(partial, file), text);
+      return { ...rest, data: file };
+    });
+    writeFileSync(join(partial, indexFile), JSON.stringify({ ...harvest, cases } satisfies StoredHarvest));
+  };
+  try {
+    writeAtomically(folder, fill);
+  } catch (error) {
+    // Another command may have saved the same harvest meanwhile.
+    if (!existsSync(folder)) throw error;
   }
-  const cases = [];
-  for (const { data, ...rest } of harvest.cases) {
-    const text = JSON.stringify(data);
-    const file = `${hashOf(text)}.json`;
-    await writeFile(join(partial, file), text);
-    cases.push({ ...rest, data: file });
-  }
-  await writeFile(join(partial, indexFile), JSON.stringify({ ...harvest, cases } satisfies StoredHarvest));
-  // Another command may have saved the same harvest meanwhile.
-  await rename(partial, folder).catch((error) =>
-    existsSync(folder) ? rm(partial, { recursive: true }) : Promise.reject(error),
-  );
   const paths = (await readdir(parent())).map((name) => join(parent(), name));
   // Another command may have renamed its partial folder meanwhile.
   const entries = paths.map((path) => ({ path, usedMs: statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0 }));

@@ -6,6 +6,7 @@
 
 import { createHash } from 'node:crypto';
 import {
+  appendFileSync,
   closeSync,
   ftruncateSync,
   mkdirSync,
@@ -25,6 +26,7 @@ import type { RunInput } from '../../harness/results/execution.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { withFaultMasked } from '../../harness/results/run-secrets.ts';
 import type { Journal } from '../../harness/run/interfaces.ts';
+import { writeAtomically } from '../../harness/support/write-atomically.ts';
 import { encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
 import { findHistory, type RecordedRun, type RunOrigin } from './recorded-run.ts';
@@ -160,24 +162,21 @@ function* linesOf(path: string): Generator<string> {
 
 /** Compresses a file as a series of gzip members, so that it never has to fit in memory. Uses level 1 for speed. */
 function gzipFile(path: string): void {
-  const temporary = `${path}.gz.partial`;
   const source = openSync(path, 'r');
-  const target = openSync(temporary, 'w');
-  try {
+  const compress = (partial: string): void => {
     const chunk = Buffer.allocUnsafe(gzipChunkBytes);
-    for (let size = readSync(source, chunk); size > 0; size = readSync(source, chunk)) {
-      const compressed = gzipSync(chunk.subarray(0, size), { level: 1 });
-      for (let offset = 0; offset < compressed.length; ) offset += writeSync(target, compressed, offset);
-    }
-    renameSync(temporary, `${path}.gz`);
+    writeFileSync(partial, '');
+    for (let size = readSync(source, chunk); size > 0; size = readSync(source, chunk))
+      appendFileSync(partial, gzipSync(chunk.subarray(0, size), { level: 1 }));
+  };
+  try {
+    writeAtomically(`${path}.gz`, compress, `${path}.gz.partial`);
     rmSync(path);
   } catch (error) {
     // Compression is optional, and the uncompressed history is still complete.
-    rmSync(temporary, { force: true });
     if (!(error instanceof Error && 'code' in error)) throw error;
   } finally {
     closeSync(source);
-    closeSync(target);
   }
 }
 
@@ -313,18 +312,18 @@ export class StoredRun implements Journal {
 
 /** Replaces a file atomically, so that readers never see partial contents. Throws StoreFailed or DiskFull. */
 export function replaceFile(path: string, content: string, write: WriteBytes = writeBytes): void {
-  const temporary = `${path}.partial`;
-  try {
-    const fd = openSync(temporary, 'w');
+  const writeContent = (partial: string): void => {
+    const fd = openSync(partial, 'w');
     try {
       const bytes = Buffer.from(content, 'utf8');
       for (let offset = 0; offset < bytes.length; ) offset += write(fd, bytes, offset);
     } finally {
       closeSync(fd);
     }
-    renameSync(temporary, path);
+  };
+  try {
+    writeAtomically(path, writeContent, `${path}.partial`);
   } catch (error) {
-    rmSync(temporary, { force: true });
     throw storeErrorOf(path, error);
   }
 }
@@ -349,10 +348,8 @@ function updateLatestLink(storeDir: string, target: string): void {
   const temporary = join(storeDir, `.latest-${process.pid}-${fileName(target)}`);
   rmSync(temporary, { force: true });
   try {
-    symlinkSync(target, temporary, 'dir');
-    renameSync(temporary, join(storeDir, 'latest'));
+    writeAtomically(join(storeDir, 'latest'), (partial) => symlinkSync(target, partial, 'dir'), temporary);
   } catch (error) {
-    rmSync(temporary, { force: true });
     // Windows and some file systems do not allow symlinks. The link is only a convenience.
     if (!['EPERM', 'ENOTSUP', 'ENOSYS'].includes(errorCode(error) ?? '')) throw error;
   }

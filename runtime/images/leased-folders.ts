@@ -6,12 +6,13 @@
  * no lock, so a killed command blocks nobody.
  */
 import { randomBytes } from 'node:crypto';
-import { readdirSync, readlinkSync, realpathSync, renameSync, rmdirSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { readdirSync, readlinkSync, realpathSync, rmdirSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { isMainThread } from 'node:worker_threads';
 import { cacheFolder } from '../../harness/support/cache-folder.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
+import { writeAtomically } from '../../harness/support/write-atomically.ts';
 import { isOrphan, newRunLabels } from '../os/labels.ts';
 import { hasCode } from './image-errors.ts';
 import { makePrivateFolder } from './private-files.ts';
@@ -36,11 +37,12 @@ export function listFolders(prefix = ''): string[] {
 export function createLeasedFolder(prefix: string): string {
   const cache = makePrivateFolder(cacheFolder('images'));
   const name = randomName();
-  const created = join(cache, newPrefix + name);
   const folder = join(cache, `${prefix}.${name}`);
-  makePrivateFolder(join(created, 'leases'));
-  writeLease(created, name);
-  renameSync(created, folder);
+  const create = (partial: string): void => {
+    makePrivateFolder(join(partial, 'leases'));
+    writeLease(partial, name);
+  };
+  writeAtomically(folder, create, join(cache, newPrefix + name));
   trackLease(folder, name);
   return folder;
 }

@@ -1,16 +1,7 @@
 /** Creates the files of the image cache, independently of the umask and of setgid folders above it. */
-import { randomUUID } from 'node:crypto';
-import {
-  chmodSync,
-  chownSync,
-  existsSync,
-  mkdirSync,
-  realpathSync,
-  renameSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { chmodSync, chownSync, existsSync, mkdirSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { writeAtomically } from '../../harness/support/write-atomically.ts';
 
 /** Creates a folder unless it exists, and returns its real path. Files in it get this process's group. */
 export function makePrivateFolder(path: string): string {
@@ -25,8 +16,8 @@ export function makePrivateFolder(path: string): string {
 
 /** Writes a file atomically. */
 export function writePrivateFile(path: string, content: string | Buffer): void {
-  const partial = `${path}.${randomUUID()}`;
-  writeFileSync(partial, content);
-  chmodSync(partial, 0o600);
-  renameSync(partial, path);
+  writeAtomically(path, (partial) => {
+    writeFileSync(partial, content);
+    chmodSync(partial, 0o600);
+  });
 }

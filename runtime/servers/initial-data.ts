@@ -4,8 +4,8 @@
  * the result of applying a schema to a copy of that.
  */
 
-import { createHash, randomUUID } from 'node:crypto';
-import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { createHash } from 'node:crypto';
+import { mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
@@ -13,6 +13,7 @@ import { gunzip, gzip } from 'node:zlib';
 import type { Announce } from '../../harness/run/interfaces.ts';
 import { maskSecrets, registerCommand } from '../../harness/secrets/secrets.ts';
 import { cacheFolder } from '../../harness/support/cache-folder.ts';
+import { writeAtomically } from '../../harness/support/write-atomically.ts';
 import type { PreparedData } from '../../harness/systems/databases.ts';
 import {
   defaultDataFolder,
@@ -270,10 +271,9 @@ export const saveInitialData = (path: string, data: Promise<unknown>): Promise<v
 
 /** Adds an entry, and removes the oldest ones, including the partial files of killed runs. */
 async function save(entry: string, data: unknown): Promise<void> {
-  const [folder, partial] = [dirname(entry), `${entry}.${randomUUID()}`];
+  const folder = dirname(entry);
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  await writeFile(partial, await promisify(gzip)(serialize(data), { level: 1 }));
-  await rename(partial, entry);
+  writeAtomically(entry, await promisify(gzip)(serialize(data), { level: 1 }));
   const paths = (await readdir(folder)).map((name) => join(folder, name));
   const entries = await Promise.all(paths.map(async (path) => ({ path, time: (await stat(path)).mtimeMs })));
   for (const { path } of entries.sort((a, b) => b.time - a.time).slice(cachedArchivesMax))

@@ -1,20 +1,11 @@
 /** Describes the executables of a suite: their names, their frameworks, and where they stay during the search. */
 import { createHash } from 'node:crypto';
-import {
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  utimesSync,
-} from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
 import { cacheFolder } from '../../harness/support/cache-folder.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { splitWords } from '../../harness/support/split-words.ts';
+import { writeAtomically } from '../../harness/support/write-atomically.ts';
 import type { Framework } from '../model/frameworks.ts';
 import { frameworks } from '../model/frameworks.ts';
 import type { TestProgram } from '../model/test-run.ts';
@@ -41,8 +32,7 @@ function keep(copy: string, name: string, digest: string): string {
   mkdirSync(folder, { recursive: true });
   utimesSync(folder, new Date(), new Date());
   if (existsSync(file)) return file;
-  copyFileSync(copy, `${file}.${process.pid}`);
-  renameSync(`${file}.${process.pid}`, file);
+  writeAtomically(file, (partial) => copyFileSync(copy, partial));
   for (const other of readdirSync(cache).map((each) => join(cache, each))) {
     const usedAtMs = statSync(other, { throwIfNoEntry: false })?.mtimeMs ?? 0;
     if (Date.now() - usedAtMs > keptMs) rmSync(other, { recursive: true, force: true });

@@ -1,6 +1,7 @@
 /** The files of an opaque server, whose disk has the faults of a real file system. */
-import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, fsyncSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { writeAtomically } from '../../../harness/support/write-atomically.ts';
 import type { ServiceName } from '../../../node-contract/service.ts';
 import { decodeRecords } from '../../../runtime/host/records.ts';
 
@@ -11,10 +12,11 @@ function sync(path: string): void {
 }
 
 function replaceDurably(path: string, contents: string | Buffer): void {
-  const temporary = `${path}.tmp`;
-  writeFileSync(temporary, contents);
-  sync(temporary);
-  renameSync(temporary, path);
+  const write = (partial: string): void => {
+    writeFileSync(partial, contents);
+    sync(partial);
+  };
+  writeAtomically(path, write, `${path}.tmp`);
   sync(dirname(path));
 }
 

@@ -2,11 +2,13 @@
  * Builds stand-ins for official container images from this machine's Debian packages, without a daemon or a registry.
  * The same installation always yields the same digests.
  */
-import { createHash, randomUUID } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { chmod, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+
+import { createHash } from 'node:crypto';
+import { chmodSync, existsSync, writeFileSync } from 'node:fs';
+import { chmod, mkdir, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { writeAtomically } from '../../../harness/support/write-atomically.ts';
 import { tarOf } from '../../../runtime/real/docker/tar.ts';
 import { once } from '../once.ts';
 import { created } from './layer.ts';
@@ -34,7 +36,11 @@ export const standInArchive: (name: StandInName) => Promise<string> = once(async
   if (existsSync(path)) return path;
   await mkdir(folder, { recursive: true });
   await chmod(folder, 0o755);
-  await writeAtomically(path, await save(`ftest-stand-in/${name}:latest`, image));
+  const archive = await save(`ftest-stand-in/${name}:latest`, image);
+  writeAtomically(path, (partial) => {
+    writeFileSync(partial, archive);
+    chmodSync(partial, 0o644);
+  });
   return path;
 });
 
@@ -59,15 +65,4 @@ async function save(tag: string, image: Image): Promise<Buffer> {
     { path: manifest.Config, content: Buffer.from(config) },
     { path: 'manifest.json', content: Buffer.from(JSON.stringify([manifest])) },
   ]);
-}
-
-async function writeAtomically(path: string, content: Buffer): Promise<void> {
-  const partial = `${path}.${randomUUID()}`;
-  try {
-    await writeFile(partial, content);
-    await chmod(partial, 0o644);
-    await rename(partial, path);
-  } finally {
-    await rm(partial, { force: true });
-  }
 }

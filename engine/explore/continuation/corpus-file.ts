@@ -1,9 +1,10 @@
 /** The file in the store that holds a corpus. It is only ever replaced as a whole, so several searches may share it. */
 
-import { createHash, randomUUID } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
+import { writeAtomically } from '../../../harness/support/write-atomically.ts';
 import { displayText } from '../../../history/display.ts';
 import { isRecord } from '../../../reports/explain/field-text.ts';
 import { makeFolder } from '../../runs/writable.ts';
@@ -75,15 +76,11 @@ export class CorpusFile<Content> {
     const json = JSON.stringify(content);
     const text = `{"format":${format},"ftest":"${writer}","sha256":"${checksumOf(json)}","content":${json}}\n`;
     if (Buffer.byteLength(text) > bytesMax) return false;
-    const partial = `${this.path}.${randomUUID()}`;
-    try {
-      makeFolder(dirname(this.path));
+    makeFolder(dirname(this.path));
+    writeAtomically(this.path, (partial) => {
       writeFileSync(partial, text, { flush: true });
       this.#lastStamp = stampOf(partial);
-      renameSync(partial, this.path);
-    } finally {
-      rmSync(partial, { force: true });
-    }
+    });
     return true;
   }
 

@@ -4,11 +4,12 @@
  * which is removed once everything is undone.
  */
 
-import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
+import { writeAtomically } from '../../../harness/support/write-atomically.ts';
 import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import type { Labels } from '../../os/labels.ts';
 import type { InjectedFault } from './injected.ts';
@@ -39,9 +40,8 @@ export function writeRecord(record: RunRecord): void {
   const path = pathOf(record.run);
   try {
     mkdirSync(folder(), { recursive: true });
-    const temporary = `${path}.partial`;
-    writeFileSync(temporary, `${JSON.stringify(record, null, 2)}\n`, { flush: true });
-    renameSync(temporary, path);
+    const text = `${JSON.stringify(record, null, 2)}\n`;
+    writeAtomically(path, (partial) => writeFileSync(partial, text, { flush: true }));
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     throw new RuntimeFailed(`cannot write the record that ftest needs to undo its faults: ${reason}`);

@@ -1,12 +1,13 @@
 /** Finds the supervisor's executable. If the package has none for this processor, it is compiled on first use. */
 import { spawnSync } from 'node:child_process';
-import { createHash, randomUUID } from 'node:crypto';
-import { chmodSync, copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { chmodSync, copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
 import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { cacheFolder } from '../../../harness/support/cache-folder.ts';
+import { writeAtomically } from '../../../harness/support/write-atomically.ts';
 import { isSupervisorPlatform } from '../../../harness/systems/native-platform.ts';
 
 const sources = fileURLToPath(new URL('supervisor', import.meta.url));
@@ -50,12 +51,12 @@ function describeUnsupportedPlatform(): string {
 
 /** Even the prebuilt file is copied, because package managers do not keep its permission to execute. */
 function install(path: string): void {
-  const partial = `${path}.${randomUUID()}`;
   mkdirSync(cacheFolder('supervisor'), { recursive: true, mode: 0o700 });
-  if (existsSync(prebuilt) && digestOf(packedSources) === digestOf(sources)) copyFileSync(prebuilt, partial);
-  else compile(partial);
-  chmodSync(partial, 0o700);
-  renameSync(partial, path);
+  writeAtomically(path, (partial) => {
+    if (existsSync(prebuilt) && digestOf(packedSources) === digestOf(sources)) copyFileSync(prebuilt, partial);
+    else compile(partial);
+    chmodSync(partial, 0o700);
+  });
 }
 
 function compile(output: string): void {

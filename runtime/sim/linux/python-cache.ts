@@ -5,13 +5,14 @@
  * A program imports only a small part of a large environment. If an earlier run has already compiled that part, the program gets
  * that run's bytecode instead, and compiles the few other modules at each start.
  */
-import { spawnSync } from 'node:child_process';
-import { createHash, randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, rmSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { getOrInsert } from '../../../checkers/group-by.ts';
 import { cacheFolder } from '../../../harness/support/cache-folder.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
+import { writeAtomically } from '../../../harness/support/write-atomically.ts';
 import { statOf } from '../../disk/file-tree.ts';
 
 /** Fewer files compile quickly enough in each run. */
@@ -124,13 +125,13 @@ function compileAll(environment: Environment): string | undefined {
 
 /** Runs a script in a new folder, which gets its name once it is complete. Returns its real path, or undefined after a failure. */
 function fill(folder: string, python: string, scriptAndArgs: readonly string[]): string | undefined {
-  const partial = `${folder}.${randomUUID()}`;
-  mkdirSync(partial, { recursive: true, mode: 0o700 });
-  const env = { PYTHONPYCACHEPREFIX: partial, PYTHONHASHSEED: '0' };
-  // Without `site`, and outside the project, none of the user's code runs.
-  const { status } = spawnSync(python, ['-S', '-c', ...scriptAndArgs], { env, cwd: partial, stdio: 'ignore' });
-  // Another thread may have been faster.
-  if (status === 0) orUndefined(() => renameSync(partial, folder));
-  rmSync(partial, { recursive: true, force: true });
+  const run = (partial: string): void => {
+    mkdirSync(partial, { recursive: true, mode: 0o700 });
+    const env = { PYTHONPYCACHEPREFIX: partial, PYTHONHASHSEED: '0' };
+    // Without `site`, and outside the project, none of the user's code runs.
+    execFileSync(python, ['-S', '-c', ...scriptAndArgs], { env, cwd: partial, stdio: 'ignore' });
+  };
+  // This also fails if another thread has been faster.
+  orUndefined(() => writeAtomically(folder, run));
   return existsSync(folder) ? realpathSync(folder) : undefined;
 }

@@ -3,10 +3,11 @@
  * files that have been written. PostgreSQL writes to very few of its thousand.
  */
 
-import { createHash, randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync } from 'node:fs';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
+import { writeAtomically } from '../../../../harness/support/write-atomically.ts';
 import { type TreeEntry, writeTree } from '../../../disk/file-tree.ts';
 import { volumeFolderOf } from '../../linux/checkpoint/image-folder.ts';
 
@@ -24,13 +25,11 @@ export function sharedVolumeOf(entries: readonly TreeEntry[], imageFolder: strin
   if (parent === undefined) return undefined;
   const folder = `${parent}/${getOrInsert(digests, entries, () => digestOf(entries))}`;
   if (existsSync(folder)) return folder;
-  const partial = `${parent}/${randomUUID()}`;
-  orUndefined(() => {
+  const fill = (partial: string): void => {
     mkdirSync(partial);
     writeTree(partial, entries);
-    // This fails if another thread has been faster.
-    renameSync(partial, folder);
-  });
-  rmSync(partial, { recursive: true, force: true });
+  };
+  // This fails if another thread has been faster.
+  orUndefined(() => writeAtomically(folder, fill));
   return existsSync(folder) ? folder : undefined;
 }

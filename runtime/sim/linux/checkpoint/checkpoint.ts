@@ -12,12 +12,12 @@ import {
   statfsSync,
   symlinkSync,
   utimesSync,
-  writeFileSync,
 } from 'node:fs';
 import { totalmem } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deserialize, serialize } from 'node:v8';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
+import { writeAtomically } from '../../../../harness/support/write-atomically.ts';
 import { statOf } from '../../../disk/file-tree.ts';
 import type { Recording } from './tape.ts';
 
@@ -77,8 +77,7 @@ export class Checkpoint {
   }
 
   publish(contents: Contents): void {
-    writeFileSync(this.#pathOf('partial'), serialize(contents));
-    renameSync(this.#pathOf('partial'), this.#pathOf('index'));
+    writeAtomically(this.#pathOf('index'), serialize(contents), this.#pathOf('partial'));
     this.#isMaker = false;
   }
 

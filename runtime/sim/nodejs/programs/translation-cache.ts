@@ -1,8 +1,9 @@
 /** Keeps the translations of installed ES modules between processes, because a framework takes seconds to translate. */
 import { createHash } from 'node:crypto';
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { threadId } from 'node:worker_threads';
+import { writeAtomically } from '../../../../harness/support/write-atomically.ts';
 
 /** `inputs` must contain everything besides the path that the result depends on. The cache may be read-only. */
 export function withCache(file: string, inputs: readonly string[], translate: () => string): string {
@@ -17,10 +18,9 @@ export function withCache(file: string, inputs: readonly string[], translate: ()
   } catch {}
   const code = translate();
   try {
-    const partial = `${entry}.${process.pid}.${threadId}`;
     mkdirSync(dirname(entry), { recursive: true });
-    writeFileSync(partial, code);
-    renameSync(partial, entry);
+    // A random name would change a seeded run, depending on the state of the cache.
+    writeAtomically(entry, code, `${entry}.${process.pid}.${threadId}`);
   } catch {}
   return code;
 }
