@@ -2,6 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { basename } from 'node:path';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
+import { statementsIn, unquoted } from '../../harness/support/shell-syntax.ts';
 import { allDescriptors, type Database } from '../../harness/systems/databases.ts';
 import type { ServerContainer } from '../../harness/systems/descriptors/descriptor.ts';
 import type { NodePlan } from '../../harness/systems/server-definition.ts';
@@ -34,14 +35,15 @@ function expand(word: string, plan: NodePlan): string {
     .replace(/\$\((?:cat |<)\s*([^\s)]+)\)/g, (_, path: string) => mountedTextOf(plan, path)?.trimEnd() ?? '');
 }
 
-/** Splits a script into words too. */
+/** Splits a script into words too, with `;` after each statement. */
 function wordsOf(plan: NodePlan): readonly string[] {
   const words = [...(plan.entrypoint ?? []), ...(plan.command ?? [])];
   const scriptAt = words.findIndex((_, i) => /^-\w*c$/.test(words[i - 1] ?? '') && /sh$/.test(words[i - 2] ?? ''));
   if (scriptAt < 0) return words;
-  return [...words[scriptAt]!.matchAll(/'([^']*)'|"([^"]*)"|((?:\$\([^)]*\)|[^\s;&])+)|[;&\n]/g)].map(
-    ([separator, literal, quoted, plain]) => literal ?? expand(quoted ?? plain ?? separator, plan),
-  );
+  return statementsIn(words[scriptAt]!, 'script').flatMap((statement) => [
+    ...statement.words.map((word) => unquoted(word, (text) => expand(text, plan))),
+    ';',
+  ]);
 }
 
 /** Returns the mounted files that the command names, and those that MySQL reads by itself. */
@@ -76,8 +78,7 @@ function programsOf(plan: NodePlan): readonly string[] {
   const { command: [first = ''] = [], container } = plan;
   const words = wordsOf(plan);
   const implied = /^-|\.conf$/.test(first) ? container?.image.config.command[0] : first;
-  const isProgram = (_: string, i: number): boolean =>
-    i === 0 || /^(?:exec|[;&\n])$|entrypoint\.sh$/.test(words[i - 1]!);
+  const isProgram = (_: string, i: number): boolean => i === 0 || /^(?:exec|;)$|entrypoint\.sh$/.test(words[i - 1]!);
   return [implied ?? '', ...words.filter(isProgram)].map((word) => basename(word));
 }
 

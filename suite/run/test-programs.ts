@@ -4,7 +4,7 @@ import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync,
 import { basename, join, relative, resolve } from 'node:path';
 import { cacheFolder } from '../../harness/support/cache-folder.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
-import { splitWords } from '../../harness/support/split-words.ts';
+import { interpretedPartOf, splitWords } from '../../harness/support/shell-syntax.ts';
 import { writeAtomically } from '../../harness/support/write-atomically.ts';
 import type { Framework } from '../model/frameworks.ts';
 import { frameworks } from '../model/frameworks.ts';
@@ -73,10 +73,8 @@ export function testProgramsOf(recorded: readonly RecordedProgram[]): readonly T
 
 /** A wildcard in an option's value, as in `--gtest_filter=Locks.*`, matches no file, so a shell would leave it unchanged. */
 function needsShell(command: string): boolean {
-  const unquoted = command.replace(/'[^']*'|"(?:[^"\\]|\\.)*"|\\./g, (quoted) =>
-    /^".*[$`]/s.test(quoted) ? quoted : '',
-  );
-  return /[$`|&;<>()~\n]/.test(unquoted) || /[*?]/.test(unquoted.replace(/\s-[\w.-]+=\S*/g, ''));
+  const interpreted = interpretedPartOf(command).replace(/(?<=\s-[\w.-]+=\S*)[*?]/g, '');
+  return /[$`|&;<>()~\n*?]/.test(interpreted) || command.includes('\\\n');
 }
 
 /** Returns the program if a command only starts an executable below the working folder, perhaps with variables and arguments. */

@@ -22,6 +22,11 @@ describe('a start script', () => {
     expect(commandsIn(String.raw`shop "a \"b\" \c" d\ e`)).toEqual([['shop', 'a "b" \\c', 'd e']]);
   });
 
+  test('does not run the labels of a case, or the text of a here-document', () => {
+    const script = 'case $1 in\n  celery)\n    celery worker\n    ;;\nesac\ncat <<END\ncelery beat\nEND';
+    expect(commandsIn(script).filter(([program]) => program === 'celery')).toEqual([['celery', 'worker']]);
+  });
+
   test('gives all of its steps, and variables in any case', async () => {
     const compose = `services:
   app:

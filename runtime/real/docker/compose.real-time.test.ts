@@ -8,7 +8,6 @@ import { afterAll, describe, expect, test, vi } from 'vitest';
 import { errorWith, mentioning } from '../../../dev/testing/error-with.ts';
 import { expectValid } from '../../../dev/testing/verdicts.ts';
 import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
-import { splitWords } from '../../../harness/support/split-words.ts';
 import {
   defaultNodeCountOf,
   type Placement,
@@ -359,19 +358,6 @@ describe('variables', () => {
     const act = () => interpolate(text, variables, () => {});
     if (expected === undefined) expect(act).toThrow(SpecError);
     else expect(act()).toBe(expected);
-  });
-});
-
-describe('splitting a command into words', () => {
-  test.each([
-    ['a  b\tc', ['a', 'b', 'c']],
-    [`a 'b c' "d e"f`, ['a', 'b c', 'd ef']],
-    [`'' ""`, ['', '']],
-    [String.raw`a\ b "c\"d\e" 'f\g'`, ['a b', String.raw`c"d\e`, String.raw`f\g`]],
-    ['', []],
-    ['a; b && $C', ['a;', 'b', '&&', '$C']],
-  ])('%s', (line, words) => {
-    expect(splitWords(line)).toEqual(words);
   });
 });
 

@@ -12,7 +12,7 @@ import { parseDocument } from 'yaml';
 import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { asJson, isRecord } from '../../../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
-import { splitWords } from '../../../harness/support/split-words.ts';
+import { splitWords } from '../../../harness/support/shell-syntax.ts';
 import type { ImageSource, NodePlan, ServerDefinition } from '../../../harness/systems/server-definition.ts';
 import { startAdvice, type Variables } from '../../../harness/systems/stack.ts';
 import { decodedText } from '../../../history/encoding.ts';

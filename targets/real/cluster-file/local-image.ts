@@ -1,7 +1,7 @@
 /** Lists what a start line needs of this machine, for `doctor` and for the image of the Docker runtime. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { splitWords } from '../../../harness/support/split-words.ts';
+import { splitWords } from '../../../harness/support/shell-syntax.ts';
 import type { ImageSource, MachineProgram } from '../../../harness/systems/server-definition.ts';
 
 const shell: MachineProgram = { name: 'sh', debianPackage: 'dash' };

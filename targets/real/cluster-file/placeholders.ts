@@ -3,6 +3,7 @@
 import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
+import { openQuoteOf } from '../../../harness/support/shell-syntax.ts';
 
 export type Values = Readonly<Record<string, string>>;
 
@@ -65,7 +66,7 @@ export const hasPlaceholder = (template: string, name: string): boolean =>
 
 /** Keeps a value as text in a shell's line, inside either kind of quotes or outside them. */
 export const forShell: Escape = (value, before) => {
-  const [openQuote] = /['"]/.exec(before.replace(/\\.|'[^']*'|"(?:\\.|[^"\\])*"|(['"]).*/gs, '$1')) ?? [];
+  const openQuote = openQuoteOf(before);
   if (openQuote === "'") return value.replaceAll("'", "'\\''");
   return openQuote === '"' ? value.replace(/["\\$`]/g, '\\$&') : shellWord(value);
 };

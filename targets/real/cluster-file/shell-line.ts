@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import { splitWords } from '../../../harness/support/split-words.ts';
+import { interpretedPartOf, splitWords } from '../../../harness/support/shell-syntax.ts';
 import { findIn, programIn } from '../../../harness/systems/program-dir.ts';
 
 const assignment = /^[A-Za-z_]\w*=/;
@@ -16,19 +16,15 @@ export const inForeground = (line: string): string =>
     .replace(/(?<![&\\])&$/, '')
     .trimEnd();
 
-/** Returns the characters that a shell would interpret. */
-const unquotedPartOf = (line: string): string =>
-  line.replace(/\\.|'[^']*'|"((?:\\.|[^"\\])*)"/gs, (_, quoted = '') => quoted.replace(/\\.|[^$`]/gs, ''));
-
 /** Returns a line that replaces the shell with the program, if there is only one. */
 export function withExec(line: string): string {
-  const isCompound = /[|;(\n]|(?<![<>])&/.test(unquotedPartOf(line));
+  const isCompound = /[|;(\n]|(?<![<>])&/.test(interpretedPartOf(line));
   if (isCompound || line.startsWith('exec ')) return line;
   return assignment.test(line) ? `exec env ${line}` : `exec ${line}`;
 }
 
 export function commandOf(line: string): readonly string[] {
-  const needsShell = /[|&;<>()$`*~\n]|^exec /.test(unquotedPartOf(line)) || assignment.test(line);
+  const needsShell = /[|&;<>()$`*~\n]|^exec /.test(interpretedPartOf(line)) || assignment.test(line);
   return needsShell ? ['sh', '-c', withExec(line)] : splitWords(line);
 }
 

@@ -1,8 +1,8 @@
 /** Lists the commands that a script would run, by following its variables, loops, and functions. It runs nothing. */
 import { posix } from 'node:path';
+import { type Statement, statementsIn } from '../../../../harness/support/shell-syntax.ts';
 import type { ProjectFiles } from '../project/files.ts';
 import type { Command } from '../project/shell-commands.ts';
-import { boundsOfBlock, type Statement, statementsIn } from './shell-syntax.ts';
 import { calculate, type Environment, expandWord, range, truthOf, unknown, valueLengthMax } from './shell-values.ts';
 
 export interface ShownCommand {
@@ -29,6 +29,24 @@ const charactersMax = 200_000;
 const wordsMax = 100;
 const depthMax = 20;
 const prefix = /^(?:\w+\+?=.*|export|local|readonly|exec|env|nohup|setsid|sudo|time)$/s;
+
+const blockStatementsMax = 500;
+const opensBlock = /^(?:for|while|until|if|case|\{)$/;
+const closesBlock = /^(?:done|fi|esac|\})$/;
+
+/** Returns the indexes of a block's first statement, each `elif` and `else`, and its last one. Empty if no complete block starts there. */
+function boundsOfBlock(statements: readonly Statement[], start: number): readonly number[] {
+  const bounds = [start];
+  let depth = 0;
+  for (let i = start; i < Math.min(statements.length, start + blockStatementsMax); i++) {
+    const keyword = statements[i]!.words[0]!;
+    if (opensBlock.test(keyword)) depth++;
+    if (depth === 0) break;
+    if (depth === 1 && /^(?:elif|else)$/.test(keyword)) bounds.push(i);
+    if (closesBlock.test(keyword) && --depth === 0) return [...bounds, i];
+  }
+  return [];
+}
 
 /** Returns the branch of a `case` for the subcommand `start` or `up`. */
 function startBranchOf(body: readonly Statement[]): readonly Statement[] {
@@ -62,7 +80,7 @@ export class ScriptReader implements Environment {
   }
 
   read(text: string, firstLine: number): void {
-    if (this.#spend(text)) this.#follow(statementsIn(text, firstLine), true);
+    if (this.#spend(text)) this.#follow(statementsIn(text, 'readme', firstLine), true);
   }
 
   /** Counts the text, and returns false if the file has reached a limit. */

@@ -1,5 +1,5 @@
 /** Computes the values of shell words, without running any program. */
-import { endOfPart } from './shell-syntax.ts';
+import { endOfPart } from '../../../../harness/support/shell-syntax.ts';
 
 /** Replaces text that only a real run would give. */
 export const unknown = '\0';

@@ -1,14 +1,12 @@
 /** Reads simple commands from shell text, without running it. */
 import { posix } from 'node:path';
 import { shellWord } from '../../../../harness/diagnostics/shell-word.ts';
+import { type Statement, statementsIn, unquoted } from '../../../../harness/support/shell-syntax.ts';
 
 /** A program and its arguments. `$PORT` stands for the port to listen on. */
 export type Command = readonly string[];
 
-const quotation = /"((?:\\.|[^"\\])*)"|'([^']*)'|\\(.)/gs;
-const operator = /#[^\n]*|&&|\|\||[;|&\n]|\d?[<>]+ ?&?[^\s;&|]+/;
-const tokenPattern = new RegExp(String.raw`${operator.source}|(?:${quotation.source}|[^\s;&|"'<>\\])+`, 'gs');
-const separator = /^(?:&&|\|\||[;&\n])$/;
+const separator = /^(?:|&&|\|\||;;|[;&\n])$/;
 /** Variable assignments, and programs that only start the rest of the command. */
 const launcher = /^(?:\w+=.*|exec|(?:.*\/)?(?:env|tini|dumb-init)|cross-env|dotenv|env-cmd|npx|--)$/;
 
@@ -19,30 +17,15 @@ export const shellLineOf = (command: Command): string => command.map(shellWord).
 /** Replaces `${NAME:-default}` with the default. */
 export const withDefaultValues = (text: string): string => text.replace(/\$\{\w+:?[-=]([^{}]*)\}/g, '$1');
 
-/** Lists the commands of a script in order. A pipeline is reduced to its first command. */
+/** Lists the commands of a script in order. It skips those that directly follow a pipe, a bracket, or a keyword such as `then`. */
 export function commandsIn(script: string): readonly Command[] {
   const text = withDefaultValues(script.replaceAll('\\\n', ' ').replace(/\$\{PORT\b[^}]*\}/g, '$PORT'));
-  const commands: string[][] = [[]];
-  let isPiped = false;
-  for (const token of text.match(tokenPattern) ?? []) {
-    if (separator.test(token)) {
-      commands.push([]);
-      isPiped = false;
-    } else if (token === '|') {
-      isPiped = true;
-    } else if (!isPiped && !/^(?:#|\d?[<>])/.test(token)) {
-      commands.at(-1)!.push(unquoted(token));
-    }
-  }
-  return commands.flatMap(withoutLaunchers);
+  const statements = statementsIn(text, 'script');
+  const isCaseLabel = ({ line }: Statement, next?: Statement): boolean => next?.words[0] === ')' && next.line === line;
+  return statements
+    .filter((each, i) => separator.test(each.after) && !isCaseLabel(each, statements[i + 1]))
+    .flatMap(({ words }) => withoutLaunchers(words.map((word) => unquoted(word))));
 }
-
-const unquoted = (word: string): string =>
-  word.replace(
-    quotation,
-    (_, double?: string, single?: string, escaped?: string) =>
-      double?.replace(/\\(["\\$`])/g, '$1') ?? single ?? escaped!,
-  );
 
 function withoutLaunchers(command: Command): readonly Command[] {
   const [first, second = '', third = ''] = command;

@@ -1,6 +1,7 @@
 /** Turns a script of `package.json` into the command that a shell would run for it. */
 import { readFileSync } from 'node:fs';
 import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
+import { statementsIn, unquoted } from '../../../../harness/support/shell-syntax.ts';
 import {
   type NodeCommand,
   nodeCommandOf,
@@ -11,18 +12,17 @@ import {
 export type Environment = Readonly<Record<string, string>>;
 
 const variable = /\$(?:(\w+)|\{(\w+)(?::-([^}$]*))?\})/g;
-const word = /(?:'[^']*'|"[^"\\`]*"|\$\{[^}]*\}|[^\s'"\\`&|;<>()*?~#])+/g;
+const supported = /'[^']*'|"[^"\\`]*"|\$\{[^}]*\}|[^'"\\`&|;<>()*?~#]/g;
 
 /** Splits a simple command, and expands its variables. Returns undefined if it uses any other feature of the shell. */
 export function wordsOf(line: string, env: Environment): string[] | undefined {
-  if (line.replace(word, '').trim() !== '' || line.includes('\n')) return undefined;
+  if (line.replace(supported, '') !== '' || line.includes('\n')) return undefined;
   if (/\$/.test(line.replace(/'[^']*'/g, '').replace(variable, ''))) return undefined;
   const expand = (text: string): string =>
     text.replace(variable, (_, bare, braced, fallback = '') => env[bare ?? braced] || fallback);
-  return (line.match(word) ?? []).flatMap((each) =>
-    /^[^'"=]*$/.test(each)
-      ? (expand(each).match(/\S+/g) ?? [])
-      : each.replace(/'([^']*)'|"([^"]*)"|[^'"]+/g, (bare, single, double) => single ?? expand(double ?? bare)),
+  const [statement] = statementsIn(line, 'script');
+  return (statement?.words ?? []).flatMap((word) =>
+    /['"=]/.test(word) ? unquoted(word, expand) : (expand(word).match(/\S+/g) ?? []),
   );
 }
 

@@ -1,7 +1,7 @@
 /** Reads a pasted curl line. See https://curl.se/docs/manpage.html. */
 import { parseArgs } from 'node:util';
 import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
-import { splitWords } from '../../../../harness/support/split-words.ts';
+import { splitWords } from '../../../../harness/support/shell-syntax.ts';
 import { inForeground } from '../shell-line.ts';
 
 /** An HTTP request whose parts still have their placeholders. */

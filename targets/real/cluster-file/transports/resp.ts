@@ -1,7 +1,7 @@
 /** The Redis protocol, without the handshake of a full client, which many servers of this protocol would refuse. */
 import type { Socket } from 'node:net';
 import RedisParser from 'redis-parser';
-import { splitWords } from '../../../../harness/support/split-words.ts';
+import { splitWords } from '../../../../harness/support/shell-syntax.ts';
 import { openSocket } from '../../framed/socket.ts';
 import { fill, forShell, type Scope } from '../placeholders.ts';
 import type { ClientSettings } from '../settings.ts';
