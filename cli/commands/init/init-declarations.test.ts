@@ -69,7 +69,7 @@ test.for([
 
 describe('a workspace', () => {
   const member = {
-    'apps/api/pyproject.toml': 'dependencies = ["fastapi", "psycopg"]',
+    'apps/api/pyproject.toml': '[project]\ndependencies = ["fastapi", "psycopg"]',
     'apps/api/main.py': 'app = FastAPI()',
   };
   const uv = (table) => ({ 'pyproject.toml': `[tool.uv.workspace]\n${table}\n[tool.other]\n`, 'uv.lock': '' });
@@ -99,7 +99,7 @@ describe('a workspace', () => {
 describe('an indirect database client', () => {
   const node = (name) => ({ ...packageJson({}, name), 'app.js': '' });
   const npmLock = (name) => JSON.stringify({ packages: { [`node_modules/${name}`]: { dependencies: { pg: '8' } } } });
-  const python = { 'pyproject.toml': 'dependencies = ["shop-core"]', 'app.py': '' };
+  const python = { 'pyproject.toml': '[project]\ndependencies = ["shop-core"]', 'app.py': '' };
 
   test.for([
     ['go.mod', { ...go, 'go.mod': 'module a\nrequire (\n\tgithub.com/jackc/pgx/v5 v5.7.0 // indirect\n)' }],
@@ -123,7 +123,11 @@ describe('an indirect database client', () => {
     ],
     [
       'a package that brings the framework too',
-      { 'requirements.txt': 'cms', 'manage.py': 'import django', 'uv.lock': 'name = "django"\nname = "psycopg"' },
+      {
+        'requirements.txt': 'cms',
+        'manage.py': 'import django',
+        'uv.lock': 'package = [{ name = "django" }, { name = "psycopg" }]',
+      },
     ],
     ['uv.lock', { ...python, 'uv.lock': '[[package]]\nname = "psycopg"' }],
     ['.venv', { ...python, '.venv/lib/python3.12/site-packages/psycopg2_binary-2.9.dist-info/RECORD': '' }],

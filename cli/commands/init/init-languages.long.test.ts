@@ -113,7 +113,7 @@ test.each([
   [
     'FastAPI with uv',
     {
-      'pyproject.toml': 'dependencies = ["fastapi[standard]", "asyncpg>=0.30", "alembic"]',
+      'pyproject.toml': '[project]\ndependencies = ["fastapi[standard]", "asyncpg>=0.30", "alembic"]',
       'uv.lock': '',
       'alembic.ini': '',
       'api/main.py': 'class Settings(BaseSettings):\n    secret_key: str\napp = FastAPI()',

@@ -34,15 +34,17 @@ const defaults = { kind: 'state-machine', command: './my-service --port=$PORT --
 const templateNotice = `ftest.config.ts is a template with a toy protocol. It tests none of your code until you edit it.
 To test a replicated server instead, remove these files, and run init with --kind cluster.`;
 
+const warn = (message: string): void => void process.stderr.write(`${displayText(message)}\n`);
+
 /** Writes all files, or none if any of them exists. */
 export async function initCommand(options: Options<'init'>): Promise<ExitCode> {
-  const project = recognizeProject('.');
+  const project = recognizeProject('.', warn);
   if (options.devcontainer) {
     process.stdout.write(await initDevcontainer(project ?? blankProject('.'), options));
     return exitCodes.valid;
   }
   const givenKind = kindOfFlags(options);
-  const drafts = givenKind === undefined || givenKind === 'cluster' ? recognizeCluster('.') : [];
+  const drafts = givenKind === undefined || givenKind === 'cluster' ? recognizeCluster('.', warn) : [];
   const evidence = drafts[0]?.evidence;
   const kind = givenKind ?? (await kindOfFolder(project, evidence));
   const prompts = !options.yes && process.stdin.isTTY && process.stderr.isTTY;

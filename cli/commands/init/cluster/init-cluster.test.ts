@@ -87,7 +87,10 @@ test.each([
   ['cargo run --release --', './target/release/store', 'cargo build --release'],
   ['cargo run --example kv --', './target/debug/examples/kv', 'cargo build --example kv'],
 ])('turns %s into a build and a binary', (run, binary, build) => {
-  const files = { 'examples/kv/README.md': fenced(three(`${run} --port 700§`)), 'Cargo.toml': 'name = "store"' };
+  const files = {
+    'examples/kv/README.md': fenced(three(`${run} --port 700§`)),
+    'Cargo.toml': '[lib]\nname = "core"\n[package]\nname = "store"',
+  };
   expect(drafted(files)).toMatchObject({ start: three(`${binary} --port 700§`), builds: [build] });
 });
 

@@ -117,15 +117,12 @@ export class Programs {
     );
     const options = split.slice(0, end);
     const folder = this.#folderWith(shownFolder, 'Cargo.toml');
-    const field = (name: string): string | undefined =>
-      this.#files.capture(`${folder}/Cargo.toml`, new RegExp(`^${name} *= *"(.+)"`, 'm'));
+    const manifest = this.#files.toml(`${folder}/Cargo.toml`);
     const example = valueAfter(options, '--example');
     const name =
       valueAfter(options, '--bin') ??
       valueAfter(options, '-p', '--package') ??
-      field('default-run') ??
-      field(String.raw`\[\[bin]]\s*name`) ??
-      field('name');
+      manifest.strings('package.default-run', 'bin.*.name', 'package.name')[0];
     const profile = options.includes('--release') || options.includes('-r') ? 'release' : 'debug';
     // A workspace would otherwise decide where the binary goes.
     const target =

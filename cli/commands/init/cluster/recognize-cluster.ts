@@ -1,6 +1,6 @@
 /** Drafts a cluster file from each place in which a project shows how to start several nodes. */
 import { posix } from 'node:path';
-import { ProjectFiles } from '../project/files.ts';
+import { ProjectFiles, type Warn } from '../project/files.ts';
 import { clientDraftOf, type PortFinder } from './client-entries.ts';
 import { composeNodesIn } from './compose-nodes.ts';
 import { type Document, documentsOf, thirdPartyPath } from './documents.ts';
@@ -36,8 +36,8 @@ const blankStart: Entry = {
 };
 
 /** Returns the drafts, the best first. The last one has no nodes. */
-export function recognizeCluster(folder: string): readonly ClusterDraft[] {
-  return new Recognizer(new ProjectFiles(folder)).drafts();
+export function recognizeCluster(folder: string, warn?: Warn): readonly ClusterDraft[] {
+  return new Recognizer(new ProjectFiles(folder, warn)).drafts();
 }
 
 /** Whether the draft starts a cluster of the project's program, without images and without edits. */

@@ -1,8 +1,11 @@
 /** The files of a project, from which `init` recognizes it. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, posix, relative, resolve, sep } from 'node:path';
+import { TomlError } from 'smol-toml';
+import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { depthInRepository } from '../../../../harness/support/repository.ts';
+import { Toml } from './toml.ts';
 
 const skippedFolders = /^(?:\.|(?:node_modules|vendor|__pycache__|dist|build|target|coverage|public|frontend)$)/;
 const testPath = /(?:^|\/)(?:e2e|spec|cypress|testdata|_*tests?_*)\/|[._-](?:test|spec)\.\w+$|(?:^|\/)test_\w+\.py$/;
@@ -24,14 +27,20 @@ export const isTestPath = (path: string): boolean => testPath.test(path);
 
 const depthOf = (path: string): number => path.split('/').length;
 
+/** Receives the reason why a file is ignored. */
+export type Warn = (message: string) => void;
+
 /** All paths are relative to the project, with forward slashes. A file that cannot be read counts as empty. */
 export class ProjectFiles {
   readonly #root: string;
   readonly #texts = new Map<string, string>();
+  readonly #tomls = new Map<string, Toml>();
+  readonly #warn: Warn | undefined;
   #paths: readonly string[] | undefined;
 
-  constructor(root: string) {
+  constructor(root: string, warn?: Warn) {
     this.#root = root;
+    this.#warn = warn;
   }
 
   has(path: string): boolean {
@@ -65,7 +74,7 @@ export class ProjectFiles {
       const size = this.#sizeOf(path);
       const isReadable = size !== undefined && size <= (lockFile.path.test(path) ? lockFile.bytesMax : fileBytesMax);
       const text = isReadable ? orUndefined(() => readFileSync(join(this.#root, path), 'utf8')) : undefined;
-      this.#texts.set(path, text?.replaceAll('\r\n', '\n') ?? '');
+      this.#texts.set(path, text?.replace(/^\ufeff/, '').replaceAll('\r\n', '\n') ?? '');
     }
     return this.#texts.get(path)!;
   }
@@ -73,6 +82,22 @@ export class ProjectFiles {
   /** Returns an empty object if the file is missing or invalid. */
   json<Content>(path: string): Partial<Content> {
     return orUndefined(() => JSON.parse(this.text(path))) ?? {};
+  }
+
+  /** A malformed file counts as empty, with one warning, because it may be a template or belong to another language's project. */
+  toml(path: string | undefined): Toml {
+    return getOrInsert(this.#tomls, posix.normalize(path ?? ''), () => {
+      try {
+        return new Toml(this.text(path));
+      } catch (error) {
+        if (!(error instanceof TomlError)) throw error;
+        const reason = error.message.replace(/^Invalid TOML document: |\n.*/gs, '');
+        this.#warn?.(
+          `${posix.normalize(path!)}:${error.line} is not valid TOML (${reason}), so init ignores that file. Correct it, and run init again.`,
+        );
+        return new Toml('');
+      }
+    });
   }
 
   /** Returns the first group of `pattern` in a file. */

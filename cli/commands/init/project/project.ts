@@ -6,7 +6,7 @@ import { posix } from 'node:path';
 import { locationsOf, type SampleConfig, uncopiedSamplesOf } from './config-files.ts';
 import { databasesOf } from './databases.ts';
 import { type Declarations, type DeclaredProcess, readDeclarations } from './declarations.ts';
-import { manifestName, ProjectFiles } from './files.ts';
+import { manifestName, ProjectFiles, type Warn } from './files.ts';
 import { type DatabaseName, type Framework, frameworks, sqlMigrationsOf } from './frameworks.ts';
 import { httpTestsOf } from './http-tests.ts';
 import { inProcessTestsOf } from './in-process-tests/index.ts';
@@ -43,8 +43,8 @@ const portInSource =
   /\.listen\(\s*(?:\{[^}]*?port:\s*)?(\d+)|\bPORT\s*=\s*(\d+)|\.(?:ListenAndServe|Run|Start|Listen)\("[\d.]*:(\d+)/;
 
 /** Returns undefined if the folder has no manifest of a known language. */
-export function recognizeProject(folder: string): Project | undefined {
-  const files = new ProjectFiles(folder);
+export function recognizeProject(folder: string, warn?: Warn): Project | undefined {
+  const files = new ProjectFiles(folder, warn);
   const projects = readers.flatMap((read) => read(files) ?? []).map((language) => new Project(files, language));
   // Beside another manifest, package.json usually belongs to the front end, or only installs ftest.
   return (

@@ -13,7 +13,7 @@ const clientPlugin = /^pytest-(?:django|flask)$/;
 const request = /\.(?:post|put|patch|submit)\(|client\.(?:get|delete)\(/;
 
 const pytestConfigs = ['pytest.ini', '.pytest.ini', 'pyproject.toml', 'tox.ini', 'setup.cfg'];
-const pytestSection = /^\[(?:tool[.:])?pytest\b[^\]]*\]\n(?:(?!\[).*\n?)*/m;
+const pytestSection = /^\[(?:tool:)?pytest\b[^\]]*\]\n(?:(?!\[).*\n?)*/m;
 const settingsModule = /^[^#\n]*\bDJANGO_SETTINGS_MODULE["']?\s*[=,]\s*["']?([\w.]+)/m;
 
 export function pythonTestsOf(files: ProjectFiles, language: Language): string | undefined {
@@ -23,7 +23,7 @@ export function pythonTestsOf(files: ProjectFiles, language: Language): string |
   if (!has(request) || !(hasPlugin || has(testClient))) return undefined;
   const python = (...args: Command): string => shellLineOf(language.localize(['python', ...args])!);
 
-  const pytestConfig = pytestConfigs.map((path) => pytestSection.exec(files.text(path))?.[0]).find(Boolean);
+  const pytestConfig = pytestConfigs.map((path) => pytestConfigIn(files, path)).find((text) => text !== undefined);
   const conftests = paths.filter((path) => posix.basename(path) === 'conftest.py');
   const needsPytest = hasPlugin || pytestConfig !== undefined || conftests.length > 0 || has(/^(?:async )?def test_/m);
   const manage = files.find(/(?:^|\/)manage\.py$/, /django/i);
@@ -40,6 +40,16 @@ export function pythonTestsOf(files: ProjectFiles, language: Language): string |
   const settings = configs.map((text) => settingsModule.exec(text)?.[1]).find(Boolean);
   const differs = settings !== undefined && settings !== files.capture(manage, settingsModule);
   return `${differs ? `DJANGO_SETTINGS_MODULE=${settings} ` : ''}${python('-m', 'pytest')}`;
+}
+
+/** Returns pytest's section of a file. From pyproject.toml it takes only the variables, as `NAME=VALUE` lines. */
+function pytestConfigIn(files: ProjectFiles, path: string): string | undefined {
+  if (path !== 'pyproject.toml') return pytestSection.exec(files.text(path))?.[0];
+  const manifest = files.toml(path);
+  const table = ['tool.pytest.ini_options', 'tool.pytest'].find((each) => manifest.has(each));
+  if (table === undefined) return undefined;
+  const settings = manifest.strings(`${table}.DJANGO_SETTINGS_MODULE`).map((name) => `DJANGO_SETTINGS_MODULE=${name}`);
+  return [...settings, ...manifest.strings(`${table}.env`, `${table}.env.*`)].join('\n');
 }
 
 /** unittest does not look into a folder that is not a package. */

@@ -75,11 +75,19 @@ function readGradle(files: ProjectFiles): BuildTool | undefined {
   const version = files.capture(script, /^version *=? *['"]([^'"]+)/m);
   const program = files.has('gradlew') ? './gradlew' : 'gradle';
   return {
-    dependencies: capturesOf(files.text(script) + files.text('gradle/libs.versions.toml'), /['"][\w.-]+:([\w.-]+)/g),
+    dependencies: [...capturesOf(files.text(script), /['"][\w.-]+:([\w.-]+)/g), ...librariesInCatalog(files)],
     javaVersion: files.capture(script, /(?:LanguageVersion\.of\(|sourceCompatibility\D+)(?:1[._])?(\d+)/),
     build: `${program} assemble`,
     outputFolder: 'build/libs',
     jarName: [name ?? 'app', version].filter(Boolean).join('-'),
     testCommand: (classes) => [program, '--offline', 'test', ...classes.flatMap((each) => ['--tests', each])],
   };
+}
+
+/** A library in Gradle's version catalog is `group:name`, or a table with that as its `module` or with a `name`. */
+function librariesInCatalog(files: ProjectFiles): readonly string[] {
+  const libraries = files
+    .toml('gradle/libs.versions.toml')
+    .strings('libraries.*', 'libraries.*.module', 'libraries.*.name');
+  return libraries.map((library) => library.split(':')[1] ?? library);
 }

@@ -1,6 +1,6 @@
 /** Finds the virtual environment of a Python project, which may belong to a workspace above it. */
 import { posix } from 'node:path';
-import { capturesOf, type ProjectFiles } from '../files.ts';
+import type { ProjectFiles } from '../files.ts';
 
 const usualNames = ['.venv', 'venv', 'env'];
 
@@ -25,13 +25,10 @@ export function pythonEnvironmentOf(files: ProjectFiles): PythonEnvironment {
 }
 
 function isMemberOfWorkspace(files: ProjectFiles, folder: string): boolean {
-  const manifest = files.text(`${folder}/pyproject.toml`).replace(/#.*/g, '');
-  const table = /^\[tool\.uv\.workspace\](.*?)(?=^\[|$(?!\n))/ms.exec(manifest)?.[1] ?? '';
+  const manifest = files.toml(`${folder}/pyproject.toml`);
   const path = files.pathFrom(folder);
-  const isListedIn = (key: string): boolean => {
-    const list = new RegExp(String.raw`^\s*${key}\s*=\s*\[([^\]]*)`, 'm').exec(table)?.[1] ?? '';
-    return capturesOf(list, /["']([^"']+)["']/g).some((glob) => patternOf(glob).test(path));
-  };
+  const isListedIn = (key: string): boolean =>
+    manifest.strings(`tool.uv.workspace.${key}.*`).some((glob) => patternOf(glob).test(path));
   return isListedIn('members') && !isListedIn('exclude');
 }
 

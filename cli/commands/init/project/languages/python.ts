@@ -1,14 +1,23 @@
 /** Python projects, whose programs are in a virtual environment. */
 import { posix } from 'node:path';
-import { capturesOf, type ProjectFiles } from '../files.ts';
+import type { ProjectFiles } from '../files.ts';
 import { type LanguageReader, pinnedVersionOf, type Toolchain } from '../language.ts';
 import { type Command, programOf } from '../shell-commands.ts';
+import { dependenciesIn, normalized } from './python-dependencies.ts';
 import { type PythonEnvironment, pythonEnvironmentOf } from './python-environment.ts';
 
 const manifests = ['pyproject.toml', 'Pipfile', 'setup.py', 'setup.cfg'];
 
-/** A name at the start of a line or of a string, as in `flask>=3`, `"flask[async]"`, and `flask = "*"`. */
-const requirement = /(?:^[ \t]*|["'])([a-z][\w.-]*)(?=[ \t]*(?:[[(<>=~!;@"']|$))/gim;
+/** The keys of pyproject.toml and of a Pipfile that may give Python's version, the most reliable first. */
+const versionKeys = [
+  'project.requires-python',
+  'requires.python_version',
+  'tool.poetry.dependencies.python',
+  'tool.pixi.dependencies.python',
+  'tool.flit.metadata.requires-python',
+  'tool.hatch.envs.*.python',
+  'tool.mypy.python_version',
+];
 
 const manifestsIn = (files: ProjectFiles, folder: string): readonly string[] =>
   files
@@ -25,7 +34,10 @@ export const readPython: LanguageReader = (files) => {
   const paths = manifestsIn(files, isNested ? '..' : '.');
   if (paths.length === 0 && !files.has('manage.py')) return undefined;
   const requirementFiles = paths.filter((path) => path.endsWith('.txt'));
-  const dependencies = paths.flatMap((path) => dependenciesIn(files.text(path)));
+  const dependencies = paths.flatMap((path) => dependenciesIn(files, path));
+  const ownPrograms = files
+    .toml(isNested ? '../pyproject.toml' : 'pyproject.toml')
+    .keys('project.scripts', 'tool.poetry.scripts');
   const found = pythonEnvironmentOf(files);
   const environment = found.path;
   // The path of an environment outside the project would not work on another machine.
@@ -40,7 +52,8 @@ export const readPython: LanguageReader = (files) => {
       const script = args.find((word) => word.endsWith('.py'));
       return (script ? files.has(script) : args.includes('-m')) ? [`${bin}python`, ...args] : undefined;
     }
-    const isInstalled = dependencies.includes(program) || files.has(`${environment}/bin/${program}`);
+    const isInstalled =
+      [...dependencies, ...ownPrograms].includes(program) || files.has(`${environment}/bin/${program}`);
     // uWSGI keeps its paths and its port in a file that is written for the image.
     return isInstalled && !/^(?:uwsgi|pip.*)$/.test(program) ? [bin + program, ...args] : undefined;
   }
@@ -61,33 +74,22 @@ export const readPython: LanguageReader = (files) => {
   };
 };
 
-/** Includes extras, because `celery[redis]` installs the client for Redis. */
-function dependenciesIn(manifest: string): readonly string[] {
-  const text = manifest.replace(/#.*/g, '');
-  const extras = capturesOf(text, /\w\[([\w, -]+)\]/g).flatMap((list) => list.split(/, */));
-  return [...capturesOf(text, requirement), ...extras].map(normalized);
-}
-
-const normalized = (name: string): string => name.toLowerCase().replaceAll('_', '-');
-
 function lockedOrInstalled(files: ProjectFiles, { path, root }: PythonEnvironment): readonly string[] {
-  const lockFile = files.text(files.firstOf(...['uv', 'poetry', 'pdm'].map((tool) => `${root}/${tool}.lock`)));
+  const lockFile = files.toml(files.firstOf(...['uv', 'poetry', 'pdm'].map((tool) => `${root}/${tool}.lock`)));
   const installed = files
     .namesIn(`${path}/lib`)
     .flatMap((python) => files.namesIn(`${path}/lib/${python}/site-packages`))
     .flatMap((name) => /^([^-]+)-.*\.dist-info$/.exec(name)?.[1] ?? []);
   const ofPipenv = Object.keys(files.json<{ default: object }>('Pipfile.lock').default ?? {});
-  return [...capturesOf(lockFile, /^name = "([^"]+)"/gm), ...ofPipenv, ...installed].map(normalized);
+  return [...lockFile.strings('package.*.name'), ...ofPipenv, ...installed].map(normalized);
 }
 
 function toolchainOf(files: ProjectFiles, found: PythonEnvironment, requirementFiles: readonly string[]): Toolchain {
   const { path: environment, root } = found;
+  const declared = files.toml(files.firstOf('Pipfile', 'pyproject.toml')).strings(...versionKeys);
   const version =
     pinnedVersionOf(files, 'python', '.python-version', `${root}/.python-version`, 'runtime.txt') ??
-    files.capture(
-      files.firstOf('Pipfile', 'pyproject.toml'),
-      /^(?:requires-python|python|python_version) *=\D*(3\.\d+)/m,
-    ) ??
+    /^\D*(3\.\d+)/m.exec(declared.join('\n'))?.[1] ??
     files.capture(files.firstOf('Dockerfile', 'docker/Dockerfile'), /^FROM \S*python:(3\.\d+)/m);
   const create = `python3 -m venv ${environment}`;
   const activate = `${create} && . ${environment}/bin/activate`;
