@@ -88,6 +88,7 @@ test('a bundled package needs a licence file', () => {
 test.each([
   ['THIRD-PARTY-LICENCES.txt', 'yoga-layout'],
   ['THIRD-PARTY-LICENCES.txt', 'split-ca'],
+  ['THIRD-PARTY-LICENCES.txt', 'dockerfile-ast'],
   ['reports/client.js', 'uplot'],
   ['reports/playground.js', 'yaml'],
 ])('dist/%s has the notice of %s', (file, name) => {

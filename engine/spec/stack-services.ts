@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { declaredPorts, type Service } from '../../runtime/compose/project.ts';
+import { parseDockerfile } from './dockerfile.ts';
 
 export interface StackServices {
   /** The services that keep running. The most likely entry point of the application comes first. */
@@ -50,8 +51,7 @@ async function knownPortsOf(service: Service): Promise<readonly number[]> {
   if (declaredPorts(service).length > 0) return declaredPorts(service);
   if (build !== undefined) {
     const path = resolve(build.context ?? '', build.dockerfile ?? 'Dockerfile');
-    const text = existsSync(path) ? readFileSync(path, 'utf8') : '';
-    return [...text.matchAll(/^\s*EXPOSE\s+(\d+)/gim)].map(([, port]) => Number(port));
+    return existsSync(path) ? parseDockerfile(readFileSync(path, 'utf8')).ports : [];
   }
   const { connectEngine } = await import('../../runtime/real/docker/engine.ts');
   const { exposedPortsOf } = await import('../../runtime/real/compose/stack-images.ts');

@@ -2,6 +2,7 @@
 
 import { posix } from 'node:path';
 import { parse } from 'yaml';
+import { type Dockerfile, parseDockerfile } from '../../../../engine/spec/dockerfile.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { manifestName, type ProjectFiles } from './files.ts';
 import type { Language } from './language.ts';
@@ -22,7 +23,7 @@ export interface Declarations {
   /** The variables of the application's services in the Compose file. */
   readonly variables: ReadonlyMap<string, string>;
   /** The first port that the Dockerfile exposes. */
-  readonly port: string | undefined;
+  readonly port: number | undefined;
   /** Whether Heroku's app.json asks for PostgreSQL. */
   readonly hasPostgresAddOn: boolean;
 }
@@ -44,6 +45,7 @@ const toolName = /admin(?:er)?\b|flower|exporter|commander|bouncer/;
 export function readDeclarations(files: ProjectFiles, language: Language): Declarations {
   const composeFile = files.firstOf('compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml');
   const dockerfile = dockerfileOf(files, language);
+  const image = parseDockerfile(files.text(dockerfile));
   const services = applicationServicesIn(files.text(composeFile));
   const procfileLines = [...files.text('Procfile').matchAll(/^([\w-]+): *(.+)/gm)];
   const scripts = [
@@ -54,7 +56,7 @@ export function readDeclarations(files: ProjectFiles, language: Language): Decla
       // Compose needs `$$` for a shell's `$`.
       script: scriptOf(entrypoint, command).replaceAll('$$', '$'),
     })),
-    ...(dockerfile ? [{ name: 'web', source: dockerfile, script: scriptOfImage(files.text(dockerfile)) }] : []),
+    ...(dockerfile ? [{ name: 'web', source: dockerfile, script: scriptOfImage(image) }] : []),
   ];
   return {
     processes: scripts.map(({ name, source, script }) => ({
@@ -64,7 +66,7 @@ export function readDeclarations(files: ProjectFiles, language: Language): Decla
       commands: commandsIn(script).flatMap((command) => withScriptExpanded(command, files)),
     })),
     variables: new Map(services.toReversed().flatMap(([, { environment }]) => variablesOf(environment ?? {}))),
-    port: files.capture(dockerfile, /^EXPOSE +(\d+)/m),
+    port: image.ports[0],
     hasPostgresAddOn: files.text('app.json').includes('"heroku-postgresql'),
   };
 }
@@ -73,7 +75,7 @@ export function readDeclarations(files: ProjectFiles, language: Language): Decla
 function dockerfileOf(files: ProjectFiles, language: Language): string | undefined {
   const startsServer = (path: string): boolean =>
     purposeOf(path) === 'web' &&
-    commandsIn(scriptOfImage(files.text(path)))
+    commandsIn(scriptOfImage(parseDockerfile(files.text(path))))
       .flatMap((command) => withScriptExpanded(command, files))
       .some((command) => !isTask(command) && language.localize(command) !== undefined);
   const isOfSubproject = (path: string): boolean =>
@@ -83,7 +85,7 @@ function dockerfileOf(files: ProjectFiles, language: Language): string | undefin
     .filter((path) => !isOfSubproject(path) && startsServer(path));
   return (
     files.firstOf('Dockerfile', 'docker/Dockerfile') ??
-    others.find((path) => /^EXPOSE /m.test(files.text(path))) ??
+    others.find((path) => parseDockerfile(files.text(path)).exposesPort) ??
     others[0]
   );
 }
@@ -111,14 +113,7 @@ function variablesOf(environment: object): readonly (readonly [string, string])[
 const scriptOf = (...parts: readonly unknown[]): string =>
   parts.map((part) => (Array.isArray(part) ? shellLineOf(part.map(String)) : (part ?? ''))).join(' ');
 
-function scriptOfImage(dockerfile: string): string {
-  const lines = dockerfile.replaceAll('\\\n', ' ').split('\n');
-  const last = (instruction: string): unknown => {
-    const text = lines.findLast((line) => line.startsWith(instruction))?.slice(instruction.length) ?? '';
-    return orUndefined(() => JSON.parse(text)) ?? text;
-  };
-  return scriptOf(last('ENTRYPOINT '), last('CMD '));
-}
+const scriptOfImage = ({ entrypoint, command }: Dockerfile): string => scriptOf(entrypoint, command);
 
 /** Replaces a shell script of the project with its commands. An entrypoint script ends by running its arguments. */
 function withScriptExpanded(command: Command, files: ProjectFiles): readonly Command[] {

@@ -1,5 +1,6 @@
 /** Go modules. Their programs are built beforehand, because `go run` would compile in every run. */
 import { posix } from 'node:path';
+import { parseDockerfile } from '../../../../../engine/spec/dockerfile.ts';
 import { workerName } from '../declarations.ts';
 import { capturesOf } from '../files.ts';
 import type { LanguageReader } from '../language.ts';
@@ -32,7 +33,8 @@ export const readGo: LanguageReader = (files) => {
   const commandOf = (folder: string | undefined, args: Command = []): Command | undefined =>
     folder === undefined ? undefined : [`${goOutput}/${nameOf(folder)}`, ...args];
   const hasMigrateFlag = files.find(/\.go$/, /\bflag\.Bool(?:Var)?\((?:&[\w.]+, *)?"migrate"/) !== undefined;
-  const serverNames = [moduleName, ...capturesOf(files.text('Dockerfile'), /go build.* -o +(?:\S*\/)?(\S+)/g)];
+  const { buildSteps } = parseDockerfile(files.text('Dockerfile'));
+  const serverNames = [moduleName, ...capturesOf(buildSteps.join('\n'), /go build.* -o +(?:\S*\/)?(\S+)/g)];
 
   return {
     name: 'Go',

@@ -1,5 +1,6 @@
 /** Python projects, whose programs are in a virtual environment. */
 import { posix } from 'node:path';
+import { parseDockerfile } from '../../../../../engine/spec/dockerfile.ts';
 import type { ProjectFiles } from '../files.ts';
 import { type LanguageReader, pinnedVersionOf, type Toolchain } from '../language.ts';
 import { type Command, programOf } from '../shell-commands.ts';
@@ -87,10 +88,11 @@ function lockedOrInstalled(files: ProjectFiles, { path, root }: PythonEnvironmen
 function toolchainOf(files: ProjectFiles, found: PythonEnvironment, requirementFiles: readonly string[]): Toolchain {
   const { path: environment, root } = found;
   const declared = files.toml(files.firstOf('Pipfile', 'pyproject.toml')).strings(...versionKeys);
+  const { images } = parseDockerfile(files.text(files.firstOf('Dockerfile', 'docker/Dockerfile')));
   const version =
     pinnedVersionOf(files, 'python', '.python-version', `${root}/.python-version`, 'runtime.txt') ??
     /^\D*(3\.\d+)/m.exec(declared.join('\n'))?.[1] ??
-    files.capture(files.firstOf('Dockerfile', 'docker/Dockerfile'), /^FROM \S*python:(3\.\d+)/m);
+    /python:(3\.\d+)/.exec(images.join(' '))?.[1];
   const create = `python3 -m venv ${environment}`;
   const activate = `${create} && . ${environment}/bin/activate`;
   const isUvDefault = environment === posix.join(root, '.venv');
