@@ -31,6 +31,13 @@ export function summarize(files, expectedSkips) {
   return { problems, passed: passed.length, failed: failed.length, skipped: skipped.length };
 }
 
+/** Returns the distinct warnings that tests have put into their `meta`, such as that recorded trials are stale. */
+export function warningsOf(files) {
+  return [
+    ...new Set(files.flatMap(({ assertionResults }) => assertionResults.flatMap(({ meta }) => meta?.warning ?? []))),
+  ];
+}
+
 /** Returns a line for each of the slowest files. A time runs from the start of the file's first test to the end of its last. */
 export function slowestFiles(files, count) {
   return files
@@ -45,6 +52,8 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const { problems, passed, failed, skipped } = summarize(files, readFileSync(`${root}.ci/expected-skips.txt`, 'utf8'));
   console.log(['The slowest files, which ran beside others:', ...slowestFiles(files, 25)].join('\n'));
   console.log(`\nTo test the same sampled cases again, set FTEST_SAMPLE=${currentSample()}.`);
-  console.log([...problems, `ftest: ${passed} passed, ${failed} failed, ${skipped} skipped`].join('\n'));
+  console.log(
+    [...warningsOf(files), ...problems, `ftest: ${passed} passed, ${failed} failed, ${skipped} skipped`].join('\n'),
+  );
   process.exitCode = problems.length === 0 ? 0 : 1;
 }

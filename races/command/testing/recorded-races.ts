@@ -16,7 +16,8 @@ import type { TestSpec } from '../../../harness/spec/spec.ts';
 import { canSimulate } from '../../../targets/real/databases/testing/target.ts';
 import type { PreparedRaces } from '../raced-tests.ts';
 import { SearchPool } from '../search-pool.ts';
-import { asRecorded, digestOf, keyOf, type RecordedTrials, readTrials, writeTrials } from './trial-file.ts';
+import { currentRuntimeHash, warnIfStale } from './stale-trials.ts';
+import { asRecorded, digestOf, keyOf, type RecordedTrials, readRecording, writeRecording } from './trial-file.ts';
 
 declare module 'vitest' {
   interface TaskMeta {
@@ -123,7 +124,9 @@ function poolOf(
 }
 
 function replayTrials({ task, onTestFinished }: TestContext): void {
-  const trials = readTrials(trialFileOf(task));
+  const recording = readRecording(trialFileOf(task));
+  if (recording !== undefined) warnIfStale(recording, task);
+  const trials = recording?.trials ?? {};
   let missing: Error | undefined;
   const outcomeOf = async (key: string, { trial }: TestSpec): Promise<WorkerReply<Results>> => {
     if (trials[key] !== undefined) return trials[key];
@@ -161,7 +164,7 @@ function recordTrials({ task, onTestFinished }: TestContext): void {
   onTestFinished(() => {
     start.mockRestore();
     if (current.searches === 0) return;
-    writeTrials(trialFileOf(task), trials);
+    writeRecording(trialFileOf(task), { trials, runtimeHash: currentRuntimeHash() });
     removeUnusedFiles(task);
   });
 }

@@ -47,11 +47,20 @@ export function asRecorded(reply: WorkerReply<Results>): WorkerReply<Results> {
   return JSON.parse(portableJsonOf({ answer: { trial, checkers, warnings, cost } }));
 }
 
-/** A missing file has no trials. */
-export const readTrials = (path: string): RecordedTrials =>
-  existsSync(path) ? JSON.parse(brotliDecompressSync(readFileSync(path)).toString()) : {};
+export interface Recording {
+  readonly trials: RecordedTrials;
+  /** The hash of the trial runtime that produced the trials. */
+  readonly runtimeHash: string | undefined;
+}
 
-export function writeTrials(path: string, trials: RecordedTrials): void {
+/** Returns undefined if the file is missing. */
+export function readRecording(path: string): Recording | undefined {
+  if (!existsSync(path)) return undefined;
+  const { runtimeHash, ...trials } = JSON.parse(brotliDecompressSync(readFileSync(path)).toString());
+  return { trials, runtimeHash };
+}
+
+export function writeRecording(path: string, { trials, runtimeHash }: Recording): void {
   mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(path, brotliCompressSync(JSON.stringify(trials)));
+  writeFileSync(path, brotliCompressSync(JSON.stringify({ runtimeHash, ...trials })));
 }
