@@ -66,7 +66,7 @@ export type { HeldRequest, Hold, HoldOptions, RequestMatch } from './harness/sce
 export type { Scenario, ScenarioContext } from './harness/scenarios/scenario.ts';
 export type { SecretNames } from './harness/secrets/credential-names.ts';
 export type { Fault, FaultName } from './harness/spec/fault.ts';
-export { type TestSpec } from './harness/spec/spec.ts';
+export type { TestSpec } from './harness/spec/spec.ts';
 export type {
   Database,
   DatabaseOrigin,

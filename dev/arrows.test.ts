@@ -447,9 +447,7 @@ describe('imports between modules', () => {
         (name) => name[1] as string,
       );
     const [, folders] = readFileSync(join(root, 'docs/ARCHITECTURE.md'), 'utf8').split('\n## ');
-    const rows = [
-      ...folders.matchAll(/^\| `([a-z/-]+)` +\| ([^|]*) \|/gm),
-    ];
+    const rows = [...folders.matchAll(/^\| `([a-z/-]+)` +\| ([^|]*) \|/gm)];
     const documented = Object.fromEntries(
       rows.map((row) => [row[1], row[2].includes('all of the above') ? belowEngine : namesIn(row[2])]),
     );

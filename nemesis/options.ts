@@ -4,7 +4,7 @@ import { SpecError } from '../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { flagOf, type ListOption, specOptions } from '../harness/options/spec-options.ts';
 import { partitionShapes } from '../harness/spec/fault.ts';
-import { type TestSpec } from '../harness/spec/spec.ts';
+import type { TestSpec } from '../harness/spec/spec.ts';
 
 /** The values of `--partition`, apart from triggers. */
 export const partitionNames = [...partitionShapes, 'swizzle'] as const;

@@ -1,7 +1,7 @@
 /** Records every event of a simulated run, so that the playground can step through it in both directions. */
 
 import { type RecordedSchedule, ScheduleRecorder } from '../explore/shrink/recorded-schedule.ts';
-import { type Test } from '../harness/parts/test.ts';
+import type { Test } from '../harness/parts/test.ts';
 import type { Delivery } from '../harness/recording/trace.ts';
 import { resolveTest } from '../harness/run/resolved-test.ts';
 import { type RunOutcome, runTest } from '../harness/run/run.ts';

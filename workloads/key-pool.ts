@@ -10,7 +10,7 @@ import type { Generator } from '../harness/generators/generator.ts';
 import { freshNumbers, runMemory, stream } from '../harness/generators/run-memory.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
 import type { WorkloadParts } from '../harness/parts/test-parts.ts';
-import { type TestSpec } from '../harness/spec/spec.ts';
+import type { TestSpec } from '../harness/spec/spec.ts';
 import type { Random } from '../harness/support/random.ts';
 import type { Value } from '../history/value.ts';
 import { finalReads } from './final-reads.ts';

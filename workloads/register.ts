@@ -14,7 +14,7 @@ import type { Generator, OpDraft } from '../harness/generators/generator.ts';
 import { runMemory, stream } from '../harness/generators/run-memory.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
 import type { Probe, Workload } from '../harness/parts/test-parts.ts';
-import { type TestSpec } from '../harness/spec/spec.ts';
+import type { TestSpec } from '../harness/spec/spec.ts';
 import type { Random } from '../harness/support/random.ts';
 import type { Op, Process } from '../history/op.ts';
 import { isUnsupported } from '../history/refusal.ts';

@@ -1,7 +1,7 @@
 /** Decides which calling frames say something about a statement. */
 
 import { getOrInsert } from '../../checkers/group-by.ts';
-import type { CallingFrame } from '../../harness/recording/program-steps.ts';
+import type { CallingFrame } from '../../harness/recording/decoded-request.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { isComment, tokensOf } from '../sql/sql-tokens.ts';
 

@@ -3,7 +3,7 @@
 import { statSync } from 'node:fs';
 import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
-import { type TestSpec } from '../../harness/spec/spec.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { isSqlProtocol, protocolOfUrl, sqlDescriptors } from '../../harness/systems/databases.ts';
 import { readSqlFile, statementsOf } from '../sql/sql-statements.ts';
 import { isComment, tokensOf } from '../sql/sql-tokens.ts';

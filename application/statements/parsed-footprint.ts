@@ -11,7 +11,7 @@ import type {
   WithClause,
 } from 'libpg-query';
 import type { SqlProtocol } from '../../harness/recording/database-protocol.ts';
-import { type Verb } from '../../harness/recording/decoded-request.ts';
+import type { Verb } from '../../harness/recording/decoded-request.ts';
 import { fieldsOf, syntaxTreeOf } from '../sql/sql-parser.ts';
 import { leadingWordsOf, tokensOf } from '../sql/sql-tokens.ts';
 import { isHarmlessFunction } from './built-in-functions.ts';

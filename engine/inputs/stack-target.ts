@@ -3,7 +3,7 @@
 import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { firstFlagSet } from '../../harness/options/spec-options.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
-import { type TestSpec } from '../../harness/spec/spec.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { completeStack, stackSettingsIn, unnamedStack } from '../../harness/systems/stack.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';

@@ -8,7 +8,7 @@ import { type Results, type RunsResults, reproduceCommand } from '../../harness/
 import { asViolation, isSuspect } from '../../harness/results/scenario-errors.ts';
 import { ScenarioRuns } from '../../harness/results/scenario-runs.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
-import { type TestSpec } from '../../harness/spec/spec.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { receiveBroadcasts } from '../../harness/support/broadcast.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';

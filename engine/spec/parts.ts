@@ -7,7 +7,7 @@ import type { Nemesis, Workload } from '../../harness/parts/test-parts.ts';
 import type { CustomParts } from '../../harness/run/custom-parts.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
 import { checkUnmasked } from '../../harness/secrets/spec-secrets.ts';
-import { type TestSpec } from '../../harness/spec/spec.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { ExternalCluster } from '../../harness/systems/external-cluster.ts';
 import type { AnySystem, ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';

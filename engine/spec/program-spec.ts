@@ -2,7 +2,7 @@
 import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { BadInput, SpecError } from '../../harness/diagnostics/bad-input.ts';
-import { type ProgramSpec, type RuntimeName, type TestSpec } from '../../harness/spec/spec.ts';
+import type { ProgramSpec, RuntimeName, TestSpec } from '../../harness/spec/spec.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { nodeCommandOf } from '../../harness/systems/node-command.ts';
 import { isWebAssembly, simulatedCommandOf } from '../../runtime/sim/hosting/maelstrom/command.ts';

@@ -4,7 +4,7 @@
  * be confirmed by a full run with the same seed, which begins with exactly the same steps and ops.
  */
 import { checkSafely, type Validity, worst } from '../../checkers/checker.ts';
-import { type Test } from '../../harness/parts/test.ts';
+import type { Test } from '../../harness/parts/test.ts';
 import type { Execution } from '../../harness/results/execution.ts';
 import type { Results } from '../../harness/results/results.ts';
 import type { Journal } from '../../harness/run/interfaces.ts';

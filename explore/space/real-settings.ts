@@ -4,7 +4,7 @@
  */
 
 import { type OptionField, type OptionValues, specOptions } from '../../harness/options/spec-options.ts';
-import { type Test } from '../../harness/parts/test.ts';
+import type { Test } from '../../harness/parts/test.ts';
 import { isSearched } from '../../harness/parts/test-parts.ts';
 import type { Runtime } from '../../harness/run/interfaces.ts';
 import { type Registry, resolveTest } from '../../harness/run/resolved-test.ts';

@@ -1,7 +1,6 @@
 /** The steps of an application's failing run, and their cause. In results, credentials are masked, but nothing is escaped. */
 
-import type { DecodedRequest, StatementResult, Verb } from '../recording/decoded-request.ts';
-import type { CallingFrame, ResultRows } from '../recording/program-steps.ts';
+import type { CallingFrame, DecodedRequest, ResultRows, StatementResult, Verb } from '../recording/decoded-request.ts';
 
 /** An event in the run of an application. */
 export interface ApplicationStep {

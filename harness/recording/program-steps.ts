@@ -1,5 +1,5 @@
 import { maskCredentials } from '../secrets/secrets.ts';
-import type { DecodedRequest, StatementResult } from './decoded-request.ts';
+import type { CallingFrame, DecodedRequest, ResultRows, StatementResult } from './decoded-request.ts';
 
 /**
  * Something that a program did: a request such as a SQL statement, a one-way message, a file operation, or a log line.
@@ -76,26 +76,4 @@ const lossNotes: Readonly<Record<string, string>> = {
 export function noteOf({ kind, isLost, isSplitInCharacter }: ProgramStep): string | undefined {
   if (isLost) return lossNotes[kind];
   return isSplitInCharacter ? 'arrived in two reads, which divide a UTF-8 character' : undefined;
-}
-
-/** A line of a program that was running or waiting when a step was issued. */
-export interface CallingFrame {
-  /** A line such as `src/orders.ts:41`, relative to the project. A sqlcommenter tag may give only a name. */
-  readonly location?: string;
-  /** The name of the function. */
-  readonly name?: string;
-  /** Set if the line belongs to a framework or another dependency. */
-  readonly isLibrary?: true;
-  /** Set if a cause leaves out frames between the previous one and this one. */
-  readonly followsGap?: true;
-}
-
-/** The start of a statement's result. */
-export interface ResultRows {
-  /** The names of the columns. */
-  readonly columns: readonly string[];
-  /** The values of at most 20 rows, as text. */
-  readonly values: readonly (readonly string[])[];
-  /** The number of all rows. */
-  readonly count: number;
 }

@@ -2,7 +2,7 @@
 
 import type { Verdict } from '../../checkers/checker.ts';
 import type { ReplicaDigest } from '../../checkers/properties/convergence.ts';
-import { NodeNotReady } from '../diagnostics/failures.ts';
+import type { NodeNotReady } from '../diagnostics/failures.ts';
 import type { ClusterBehaviour } from '../recording/cluster-behaviour.ts';
 import type { PlaceCensus } from '../recording/code-places.ts';
 import type { IoSite } from '../recording/io-sites.ts';

@@ -1,7 +1,7 @@
 /** Decides which targets support `--balance haproxy`, and on which ports. */
 
 import { SpecError } from '../diagnostics/bad-input.ts';
-import { type TestSpec } from '../spec/spec.ts';
+import type { TestSpec } from '../spec/spec.ts';
 import { type BalancedPorts, clientsFindNodes, type ServerDefinition } from './server-definition.ts';
 import type { TestedSystem } from './target-kind.ts';
 

@@ -8,7 +8,7 @@ import { basename, delimiter, dirname, isAbsolute, join, resolve } from 'node:pa
 import { SpecError } from '../diagnostics/bad-input.ts';
 import { orList } from '../diagnostics/did-you-mean.ts';
 import { firstFlagSet } from '../options/spec-options.ts';
-import { type TestSpec } from '../spec/spec.ts';
+import type { TestSpec } from '../spec/spec.ts';
 import { databaseOfNode } from './databases.ts';
 import { type ImageSource, type NodePlan, type Placement, programDirOf } from './server-definition.ts';
 import type { TestedSystem } from './target-kind.ts';

@@ -6,7 +6,7 @@
 import type { Trigger } from '../../node-contract/system.ts';
 import { SpecError } from '../diagnostics/bad-input.ts';
 import { specOptions } from '../options/spec-options.ts';
-import { type TestSpec } from '../spec/spec.ts';
+import type { TestSpec } from '../spec/spec.ts';
 import { replicasOf } from './replicas.ts';
 import type { TestedSystem } from './target-kind.ts';
 

@@ -6,7 +6,7 @@ import { SpecError } from '../diagnostics/bad-input.ts';
 import { asJson, checkName, type Fields } from '../diagnostics/definition-checks.ts';
 import { balanceOf, firstFlagSet, specOptions } from '../options/spec-options.ts';
 import { type Defined, targetWithBothNames } from '../spec/former-names.ts';
-import { type TestSpec } from '../spec/spec.ts';
+import type { TestSpec } from '../spec/spec.ts';
 import type { ServerDefinition, ThirdPartySystem } from './server-definition.ts';
 import { checkCommonFields, checkFields, checkStartTime, defaultsFor, thirdPartyFields } from './validate-target.ts';
 

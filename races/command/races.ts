@@ -10,7 +10,7 @@ import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
 import type { Workload } from '../../harness/parts/test-parts.ts';
 import { registerCommand } from '../../harness/secrets/secrets.ts';
-import { type TestSpec } from '../../harness/spec/spec.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 import { unnamedStack } from '../../harness/systems/stack.ts';
 import type { RaceSettings } from '../model/results.ts';

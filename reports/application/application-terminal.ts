@@ -2,7 +2,7 @@
 
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
-import type { ResultRows } from '../../harness/recording/program-steps.ts';
+import type { ResultRows } from '../../harness/recording/decoded-request.ts';
 import { describeSkipped } from '../../harness/results/skipped-checks.ts';
 import { displayText, truncate, wrap } from '../../history/display.ts';
 import { alignColumns } from '../explain/field-text.ts';

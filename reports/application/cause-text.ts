@@ -1,7 +1,7 @@
 /** Renders the cause of a failure as text. */
 
 import { type Cause, type CauseStep, letterOf } from '../../harness/explanations/application-trace.ts';
-import { type CallingFrame } from '../../harness/recording/program-steps.ts';
+import type { CallingFrame } from '../../harness/recording/decoded-request.ts';
 import { displayText, plural, wrap } from '../../history/display.ts';
 import { SummaryWriter, type Terminal } from '../terminal/summary-writer.ts';
 

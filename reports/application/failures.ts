@@ -2,7 +2,7 @@
 
 import type { Verdict } from '../../checkers/checker.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
-import type { ResultRows } from '../../harness/recording/program-steps.ts';
+import type { ResultRows } from '../../harness/recording/decoded-request.ts';
 import type { AssertionsVerdict } from '../../harness/results/assertions.ts';
 import type { NodeExit } from '../../harness/results/execution.ts';
 import { quotedLinesOf, quoteLog } from '../../harness/results/log-tail.ts';

@@ -1,7 +1,7 @@
 /** Describes the run of an application in its own terms: requests, statements, and faults instead of ops and nemeses. */
 
 import { specOptions } from '../../harness/options/spec-options.ts';
-import type { ResultRows } from '../../harness/recording/program-steps.ts';
+import type { ResultRows } from '../../harness/recording/decoded-request.ts';
 import { describeActivity, testsApplication } from '../../harness/results/activity.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { nameScenario } from '../../harness/scenarios/scenario.ts';

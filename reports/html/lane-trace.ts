@@ -1,6 +1,6 @@
 /** The input of the lane viewer (client/lane-viewer/): steps in one order, each in the lane of its actor. */
 
-import type { CallingFrame, ResultRows } from '../../harness/recording/program-steps.ts';
+import type { CallingFrame, ResultRows } from '../../harness/recording/decoded-request.ts';
 
 /** Its text is masked, but not escaped. */
 export interface LaneStep {

@@ -1,8 +1,12 @@
 /** The decoders of application protocols, which describe requests and responses for traces. */
 import { isUtf8 } from 'node:buffer';
 import { maskedLengthMax, valueLengthMax } from '../../application/statements/shown-text.ts';
-import type { DecodedRequest, ExactValue, StatementResult } from '../../harness/recording/decoded-request.ts';
-import type { ResultRows } from '../../harness/recording/program-steps.ts';
+import type {
+  DecodedRequest,
+  ExactValue,
+  ResultRows,
+  StatementResult,
+} from '../../harness/recording/decoded-request.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
 
 export interface Exchanges {

@@ -3,11 +3,11 @@
 import { statementText } from '../../application/credentials/sql-secrets.ts';
 import type {
   ExactValue,
+  ResultRows,
   StatementError,
   StatementResult,
   TransactionState,
 } from '../../harness/recording/decoded-request.ts';
-import type { ResultRows } from '../../harness/recording/program-steps.ts';
 import { cachedByText } from '../../harness/support/text-cache.ts';
 import { type Consume, type Decoder, type Exchanges, exactValueOf, valueText } from './decoder.ts';
 import { matchedSql } from './matched-text.ts';

@@ -1,6 +1,6 @@
 /** Describes the rows that a SQL statement has returned. */
 
-import type { ResultRows } from '../../harness/recording/program-steps.ts';
+import type { ResultRows } from '../../harness/recording/decoded-request.ts';
 import { isCredentialName } from '../../harness/secrets/credential-names.ts';
 import { secretMask } from '../../harness/secrets/secrets.ts';
 

@@ -10,7 +10,7 @@ import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { each } from '../../harness/generators/combinators.ts';
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import type { Workload } from '../../harness/parts/test-parts.ts';
-import { type TestSpec } from '../../harness/spec/spec.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { transactionParts } from '../key-pool.ts';
 import { withMaelstromDefaults } from './defaults.ts';
 

@@ -1,7 +1,7 @@
 /** Derives from a request's statements how it uses its data. These facts only choose cases. */
 
 import { type Footprint, resourcesOf } from '../../../application/statements/footprint.ts';
-import { type Verb } from '../../../harness/recording/decoded-request.ts';
+import type { Verb } from '../../../harness/recording/decoded-request.ts';
 import { conditionsIn, type Lookup, lookupsOf, type SentStatement } from '../lookups.ts';
 import { isOfSessions } from './deviation.ts';
 import type { DataCopy, HarvestedRequest } from './harvest.ts';

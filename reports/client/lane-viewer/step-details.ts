@@ -1,6 +1,6 @@
 /** The panel of the lane viewer that describes the selected step. */
 
-import type { CallingFrame, ResultRows } from '../../../harness/recording/program-steps.ts';
+import type { CallingFrame, ResultRows } from '../../../harness/recording/decoded-request.ts';
 import type { Excerpt, Excerpts, LaneTrace } from '../../html/lane-trace.ts';
 import { button, element } from '../elements.ts';
 import { clausesOf } from './sql-clauses.ts';

@@ -2,8 +2,7 @@
 
 import { maskMysqlError } from '../../../application/credentials/sql-secrets.ts';
 import { firstWordOf } from '../../../application/sql/sql-tokens.ts';
-import type { StatementResult } from '../../../harness/recording/decoded-request.ts';
-import type { ResultRows } from '../../../harness/recording/program-steps.ts';
+import type { ResultRows, StatementResult } from '../../../harness/recording/decoded-request.ts';
 import { isCredentialName } from '../../../harness/secrets/credential-names.ts';
 import { secretMask } from '../../../harness/secrets/secrets.ts';
 import type { Consume, Decoder, Exchanges } from '../decoder.ts';

@@ -3,7 +3,7 @@
 import { relative } from 'node:path';
 import { frameAt, framesMax, isDataAccessFile } from '../../../application/causes/calling-frames.ts';
 import { getOrInsert } from '../../../checkers/group-by.ts';
-import type { CallingFrame } from '../../../harness/recording/program-steps.ts';
+import type { CallingFrame } from '../../../harness/recording/decoded-request.ts';
 import type { Incarnation } from './incarnation.ts';
 import { runAs } from './running.ts';
 import { type SourceLine, sourceMapOf } from './source-maps.ts';

@@ -6,7 +6,7 @@ import { createRequire } from 'node:module';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
-import { type ProgramSpec } from '../../../../harness/spec/spec.ts';
+import type { ProgramSpec } from '../../../../harness/spec/spec.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { type NodeCommand, nodeCommandOf } from '../../../../harness/systems/node-command.ts';
 import { interpreterOf } from '../../../installed.ts';

@@ -9,7 +9,7 @@ import { resolve } from 'node:path';
 import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { type DiskModel, diskModelOf, isSupervised } from '../../../../harness/options/spec-options.ts';
 import type { Test } from '../../../../harness/parts/test.ts';
-import { type ProgramSpec } from '../../../../harness/spec/spec.ts';
+import type { ProgramSpec } from '../../../../harness/spec/spec.ts';
 import { randomStream } from '../../../../harness/support/random.ts';
 import { needsDiskModel } from '../../../disk/node-disk.ts';
 import type { Command } from '../../../os/node-process.ts';

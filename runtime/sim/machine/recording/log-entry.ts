@@ -2,7 +2,7 @@
 
 import { stripVTControlCharacters } from 'node:util';
 import { framesMax } from '../../../../application/causes/calling-frames.ts';
-import type { CallingFrame } from '../../../../harness/recording/program-steps.ts';
+import type { CallingFrame } from '../../../../harness/recording/decoded-request.ts';
 
 /** Each matches one line of a traceback. */
 const frameFormats = {

@@ -7,7 +7,7 @@
 import { relative } from 'node:path';
 import { frameAt, framesMax, isDataAccessFile, stackTag } from '../../../../application/causes/calling-frames.ts';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
-import type { CallingFrame } from '../../../../harness/recording/program-steps.ts';
+import type { CallingFrame } from '../../../../harness/recording/decoded-request.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import type { NodePlan } from '../../../../harness/systems/server-definition.ts';
 import type { Machine } from '../incarnation.ts';

@@ -2,7 +2,8 @@
 
 import { framesFromTags, sourceOf } from '../../../../application/causes/calling-frames.ts';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
-import type { CallingFrame, ProgramStep } from '../../../../harness/recording/program-steps.ts';
+import type { CallingFrame } from '../../../../harness/recording/decoded-request.ts';
+import type { ProgramStep } from '../../../../harness/recording/program-steps.ts';
 import { assertionPrefix } from '../../../../harness/results/assertions.ts';
 import { type HeldRequest, scenarioSender } from '../../../../harness/scenarios/hold.ts';
 import type { Op } from '../../../../history/op.ts';
