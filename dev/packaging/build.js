@@ -27,7 +27,7 @@ const dist = join(root, 'dist');
 const adapters = { source: 'races/harvest/adapters', inPackage: 'runtime/harvest/adapters' };
 
 /** The live terminal views, which contain ink and React. They get only plain data from other bundles. */
-const views = ['reports/terminal/live.tsx', 'reports/terminal/live-search.tsx', 'races/report/live-races.tsx'];
+const views = ['reports/terminal/live.tsx', 'reports/terminal/live-search.tsx'];
 
 /**
  * The entry points of each bundle. Entries of one bundle share chunks, which means more files to load, so commands that

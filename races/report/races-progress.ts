@@ -1,6 +1,7 @@
 /** Reports the progress of `ftest races`: as a live view on a terminal, or as periodic lines elsewhere. */
 
 import { plural } from '../../history/display.ts';
+import type { SearchFrame } from '../../reports/terminal/live-search.tsx';
 import type { Display } from '../../reports/terminal/progress.ts';
 import type { RaceCounts } from '../model/results.ts';
 import { describeTested } from './races-text.ts';
@@ -34,11 +35,19 @@ export function describeTime({ elapsedMs, remainingMs }: RacesSnapshot): string 
   return `${elapsed}, about ${rest} left`;
 }
 
+function frameOf(snapshot: RacesSnapshot, columns: number): SearchFrame {
+  const { counts } = snapshot;
+  const started = counts?.pairs ? 1 - counts.pairsLeftOut / counts.pairs : 0;
+  const done = counts?.orders ? (started * counts.orders) / (counts.orders + counts.ordersLeftOut) : 0;
+  const bar = { label: 'search', done, width: Math.min(50, columns - 42), text: describeTime(snapshot) };
+  return { bar, rows: { progress: describeProgress(snapshot) } };
+}
+
 export async function startRacesDisplay(
   stream: NodeJS.WriteStream,
   isInteractive: boolean,
 ): Promise<Display<RacesSnapshot>> {
-  if (isInteractive) return (await import('./live-races.tsx')).startLiveRaces(stream);
+  if (isInteractive) return (await import('../../reports/terminal/live-search.tsx')).startLiveSearch(stream, frameOf);
   let printedAtMs = 0;
   return {
     update(snapshot) {

@@ -1,34 +1,24 @@
-/** The live terminal view of `ftest explore`. Import it lazily, like live.tsx. */
+/** The live terminal view of any search. Import it lazily, like live.tsx. */
 import { Box, Text } from 'ink';
 import { displayText } from '../../history/display.ts';
 import { liveDisplay, progressBar, Row } from './live.tsx';
-import {
-  describeCoverageFeatures,
-  describeFaultKinds,
-  describeRuns,
-  describeSpeed,
-  type SearchDisplay,
-  type SearchSnapshot,
-} from './search-progress.ts';
+import type { Display } from './progress.ts';
 
-function SearchView({ snapshot, columns }: { readonly snapshot: SearchSnapshot; readonly columns: number }) {
-  const { done, elapsedMs, unreached, findings } = snapshot;
-  const coverage = [
-    ...(snapshot.activity ? [] : [describeCoverageFeatures(snapshot)]),
-    ...(unreached.length === 0 ? [] : [`not yet reached: ${unreached.join(', ')}`]),
-  ];
-  const rows = {
-    progress: describeRuns(snapshot),
-    speed: describeSpeed(snapshot),
-    faults: describeFaultKinds(snapshot) || 'none',
-    ...(coverage.length > 0 && { coverage: coverage.join('; ') }),
-    ...(findings.length === 0 ? { found: 'no violations yet' } : {}),
-  };
+export interface SearchFrame {
+  /** `done` is a fraction from 0 to 1, and `text` follows the bar. */
+  readonly bar: { readonly label: string; readonly done: number; readonly width: number; readonly text: string };
+  /** The texts below the bar, by their labels. */
+  readonly rows: Readonly<Record<string, string>>;
+  /** One line for each. */
+  readonly findings?: readonly string[];
+}
+
+function SearchView({ bar, rows, findings = [] }: SearchFrame) {
   return (
     <Box flexDirection="column">
-      <Row label="time">
-        <Text color="cyan">{progressBar(done, Math.max(4, Math.min(60, columns - 20)))}</Text>
-        <Text> {Math.round(elapsedMs / 1000)} s</Text>
+      <Row label={bar.label}>
+        <Text color="cyan">{progressBar(bar.done, Math.max(4, bar.width))}</Text>
+        <Text> {bar.text}</Text>
       </Row>
       {Object.entries(rows).map(([name, text]) => (
         <Row key={name} label={name}>
@@ -46,7 +36,8 @@ function SearchView({ snapshot, columns }: { readonly snapshot: SearchSnapshot; 
   );
 }
 
-export const startLiveSearch = (stream: NodeJS.WriteStream): SearchDisplay =>
-  liveDisplay(stream, 'starting …', (snapshot: SearchSnapshot, columns) => (
-    <SearchView snapshot={snapshot} columns={columns} />
-  ));
+export const startLiveSearch = <Snapshot,>(
+  stream: NodeJS.WriteStream,
+  frameOf: (snapshot: Snapshot, columns: number) => SearchFrame,
+): Display<Snapshot> =>
+  liveDisplay(stream, 'starting …', (snapshot: Snapshot, columns) => <SearchView {...frameOf(snapshot, columns)} />);

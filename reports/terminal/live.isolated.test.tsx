@@ -2,8 +2,8 @@ import { PassThrough } from 'node:stream';
 import { expect, test, vi } from 'vitest';
 import { sampleRun } from '../testing/sample.ts';
 import { progressBar, sparkline, startLive } from './live.tsx';
-import { startLiveSearch } from './live-search.tsx';
 import { ProgressTracker } from './progress.ts';
+import { startSearchDisplay } from './search-progress.ts';
 
 // ink draws nothing if CI is set. Real runs use plain progress lines in that case.
 vi.hoisted(() => {
@@ -64,7 +64,7 @@ test('the live search view shows speed, faults, missed coverage points, and find
   const stream = Object.assign(new PassThrough(), { isTTY: true, columns: 90, rows: 30 });
   const chunks = [];
   stream.on('data', (chunk) => chunks.push(chunk));
-  const display = startLiveSearch(stream);
+  const display = await startSearchDisplay(stream, true);
   const counts = {
     rounds: 1,
     shortRuns: 800,

@@ -2,6 +2,7 @@
 
 import { type Activity, describeActivity } from '../../harness/results/activity.ts';
 import { displayCount, displayText, plural } from '../../history/display.ts';
+import type { SearchFrame } from './live-search.tsx';
 import type { Display } from './progress.ts';
 
 export interface SearchCounts {
@@ -76,6 +77,23 @@ export function describeSearch(counts: SearchCounts): string {
   return `${describeRuns(counts)}, ${describeCoverageFeatures(counts)}; ${faults || 'no faults'}${versions}`;
 }
 
+function frameOf(snapshot: SearchSnapshot, columns: number): SearchFrame {
+  const { done, elapsedMs, unreached, findings } = snapshot;
+  const coverage = [
+    ...(snapshot.activity ? [] : [describeCoverageFeatures(snapshot)]),
+    ...(unreached.length === 0 ? [] : [`not yet reached: ${unreached.join(', ')}`]),
+  ];
+  const bar = { label: 'time', done, width: Math.min(60, columns - 20), text: `${Math.round(elapsedMs / 1000)} s` };
+  const rows = {
+    progress: describeRuns(snapshot),
+    speed: describeSpeed(snapshot),
+    faults: describeFaultKinds(snapshot) || 'none',
+    ...(coverage.length > 0 && { coverage: coverage.join('; ') }),
+    ...(findings.length === 0 ? { found: 'no violations yet' } : {}),
+  };
+  return { bar, rows, findings };
+}
+
 export function plainSearchDisplay(write: (text: string) => void): SearchDisplay {
   let printedAtMs = 0;
   let printedRuns = '';
@@ -95,5 +113,5 @@ export function plainSearchDisplay(write: (text: string) => void): SearchDisplay
 export async function startSearchDisplay(stream: NodeJS.WriteStream, interactive: boolean): Promise<SearchDisplay> {
   if (!interactive) return plainSearchDisplay((text) => stream.write(text));
   const { startLiveSearch } = await import('./live-search.tsx');
-  return startLiveSearch(stream);
+  return startLiveSearch(stream, frameOf);
 }
