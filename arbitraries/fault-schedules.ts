@@ -5,12 +5,15 @@ import { inverseOn } from '../harness/generators/undo-all.ts';
 import {
   type DisruptionName,
   type Fault,
+  type FaultNeeding,
   type FieldSyntax,
   faultDescriptors,
   faultsWhere,
   faultWording,
   inverses,
   type Link,
+  needsServers,
+  type ServerNeed,
 } from '../harness/spec/fault.ts';
 import { randomStream } from '../harness/support/random.ts';
 import { partition, shapesFor } from '../nemesis/partition.ts';
@@ -25,24 +28,14 @@ export interface ScheduledFault {
   readonly fault: Fault;
 }
 
-/** The name of a fault that a generated schedule can start. Its inverse is scheduled automatically. */
-export type BeginningFault = Exclude<
-  DisruptionName,
-  | 'lose-response'
-  | 'reset-connection'
-  | 'kill-process'
-  | 'pause-process'
-  | 'operate'
-  | 'any-order'
-  | 'upgrade'
-  | 'delay-connection'
-  | 'stall'
-  | 'fail-call'
-  | 'stop'
->;
+/**
+ * The name of a fault that a generated schedule can start: any except `any-order`, `upgrade`, and those that only servers can
+ * get. Its inverse is scheduled automatically.
+ */
+export type BeginningFault = Exclude<DisruptionName, FaultNeeding<ServerNeed> | 'any-order' | 'upgrade'>;
 
 /** All faults that `faultSchedules` can start. */
-export const beginningFaults = faultsWhere(({ serversOnly }) => !serversOnly).filter(
+export const beginningFaults = faultsWhere((fault) => !needsServers(fault)).filter(
   // A schedule cannot know which versions are available to upgrade to.
   (f): f is BeginningFault => f !== 'any-order' && f !== 'upgrade',
 ) as readonly BeginningFault[] as readonly [BeginningFault, ...BeginningFault[]];

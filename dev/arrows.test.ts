@@ -252,6 +252,8 @@ function arrowViolations({ path, text }: SourceFile): string[] {
     if (target.startsWith('..') || ['package.json', './', 'index.ts'].includes(target) || to === from) continue;
     if (isDynamic && registries[path]?.includes(target)) continue;
     if (typeOnly && /^(?:races|suite)\/model\//.test(target) && !['races', 'suite'].includes(from)) continue;
+    // Checkers and targets share only the descriptors of faults.
+    if (from === 'checkers' && target === 'node-contract/fault.ts') continue;
     if (typeOnly && dataShapes.has(`${from} -> ${to}`)) continue;
     if (to === undefined || !allowed.includes(to))
       violations.push(`${path} (${from}) imports ${target} (${to ?? 'aside'})`);

@@ -16,7 +16,7 @@ import {
 import type { NodeState } from '../harness/generators/generator.ts';
 import type { Setting } from '../harness/parts/test-parts.ts';
 import { hasNodesFor } from '../harness/results/run-checkers.ts';
-import { type Fault, type FaultName, inverses } from '../harness/spec/fault.ts';
+import { type Fault, type FaultName, faultDescriptors, faultsWhere, inverses } from '../harness/spec/fault.ts';
 import { defaultSpec, type TestSpec } from '../harness/spec/spec.ts';
 import { simulate } from '../harness/testing/simulate.ts';
 import { History } from '../history/history.ts';
@@ -739,4 +739,9 @@ test('every nemesis is registered under its name and has a summary', () => {
   }
   const isStandard = [...nemeses.values()].filter((nemesis) => nemesis.isStandard).map(({ name }) => name);
   expect(isStandard).toEqual(['partition', 'packet', 'kill', 'pause', 'clock']);
+});
+
+test.each(faultsWhere(({ coveredBy }) => coveredBy.length > 0))('the narrow fault %s names its nemesis', (f) => {
+  const { nemesis = f } = faultDescriptors.get(f);
+  expect(nemeses.get(nemesis)).toMatchObject({ faults: expect.arrayContaining([f]), onRequest: true });
 });

@@ -1,6 +1,6 @@
 /**
  * The faults that a node must expect, as data. Each kind has a member of `Fault` and a descriptor. Schedule files,
- * guarantees, reports, and the manual derive their lists from the descriptors.
+ * guarantees, runtimes, checkers, the search, reports, and the manual derive their lists from the descriptors.
  */
 
 /** The one-way link that carries messages from `from` to `to`. The opposite direction is a separate link. */
@@ -262,7 +262,11 @@ export type FaultOf<Name extends FaultName> = Extract<Fault, { readonly f: Name 
 export type Unit = 'ms' | '%' | 'bit/s' | 'ppm' | 'bytes' | 'times' | '';
 
 /** The syntax of one field of a fault in a schedule. */
-export type FieldSyntax<Field = string> = { readonly field: Field } & (
+export type FieldSyntax<Field = string> = {
+  readonly field: Field;
+  /** The valid values of a number: 0 to 60 minutes, 0 to 100, or a whole number of calls to skip. Default: all. */
+  readonly range?: 'duration' | 'percent' | 'skip';
+} & (
   | { readonly is: 'nodes' | 'links' | 'node' | 'node?' | 'name' | 'version' | 'version?' }
   /** A number followed by `unit`, and preceded by the keyword `word` if there is one. */
   | { readonly is: 'amount'; readonly unit: Unit; readonly word?: string | undefined; readonly fallback?: 0 }
@@ -286,6 +290,39 @@ export type FaultFamily =
   | 'order'
   | 'administration';
 
+/** The conditions of links. Messages cross a `disturbed` link, but may be lost, late, or duplicated. */
+export const linkConditions = ['cut', 'held', 'disturbed'] as const;
+
+/** The conditions in which a running node may be unable to serve. Only `damaged` outlasts the fault's inverse. */
+export const impairments = ['faulty-disk', 'damaged', 'slow', 'lacking-process', 'faulty-calls'] as const;
+
+/** The conditions that impair the whole cluster. After a removal, the history does not show the exact membership. */
+export const clusterConditions = ['unordered', 'shrunk', 'operating', 'restarting'] as const;
+
+export type Condition =
+  | (typeof linkConditions | typeof impairments | typeof clusterConditions)[number]
+  | 'down'
+  | 'paused'
+  | 'skewed';
+
+const serverNeeds = ['connections', 'failpoints', 'processes', 'operations', 'server'] as const;
+
+/** A need that only servers meet. `server` stands for any that has no name of its own. */
+export type ServerNeed = (typeof serverNeeds)[number];
+
+/**
+ * Something that a target or a runtime must have to get a fault. Servers lack `messages`, because they use TCP streams. A
+ * `packet-filter` drops packets silently, so that TCP has to retransmit them.
+ */
+export type Need =
+  | ServerNeed
+  | 'messages'
+  | 'packet-filter'
+  | 'files'
+  | 'membership'
+  | 'simulator'
+  | 'simulated-state-machine';
+
 interface Wording<Field> {
   /** The fields that follow the name in a schedule. */
   readonly syntax: readonly FieldSyntax<Field>[];
@@ -293,22 +330,34 @@ interface Wording<Field> {
   readonly effect: string;
 }
 
+/** The properties of a fault. Only labels are optional. */
 export interface FaultDescriptor<Field = string> extends Wording<Field> {
   readonly inverse: InverseName;
   readonly family: FaultFamily;
-  /** Other families that a run with this fault has also tested. */
-  readonly alsoTests?: readonly FaultFamily[];
+  /** The condition in which it leaves its nodes or links. Checkers use it to decide which nodes could serve. */
+  readonly condition: Condition;
+  /** A runtime refuses the fault if it or the target lacks one of these. */
+  readonly needs: readonly Need[];
   /**
    * The most durable state that a node can lose. Damage to synced data is `synced` if checksums reveal it, and otherwise
-   * `synced-silently`. Default: none.
+   * `synced-silently`.
    */
-  readonly loses?: 'memory' | 'unsynced' | 'synced' | 'synced-silently';
-  /** Whether the affected nodes stop running, at once or at their next sync. */
-  readonly stops?: true;
-  /** Whether it needs something that state machines lack: connections, processes, or operations. */
-  readonly serversOnly?: true;
-  /** The broader faults that include its effects. A guarantee that lists all of them also covers this one. */
-  readonly coveredBy?: readonly DisruptionName[];
+  readonly loses: 'nothing' | 'memory' | 'unsynced' | 'synced' | 'synced-silently';
+  /** Whether the affected nodes stop running, at once or later, such as at their next sync. */
+  readonly stops: 'at-once' | 'later' | false;
+  /** Whether it ends some work halfway, instead of changing the order of work. A search tells causes apart by this. */
+  readonly interrupts: boolean;
+  /** Whether it may be over long before its inverse, so that a trace omits its end. */
+  readonly endsUnseen: boolean;
+  /**
+   * The broader faults that include its effects. A guarantee that lists all of them also covers this one. If there are any,
+   * the fault is narrow: a search aims it within episodes, and never adds its nemesis to a run.
+   */
+  readonly coveredBy: readonly DisruptionName[];
+  /** Other families that a run with this fault has also tested. */
+  readonly alsoTests?: readonly FaultFamily[];
+  /** The name of a narrow fault's nemesis. Default: the fault's name. */
+  readonly nemesis?: string;
   /** The noun that reports count, as in `2 power failures`. Default: the fault's name. */
   readonly noun?: string;
 }
@@ -324,7 +373,7 @@ const optionalMs = <Field extends string>(field: Field, word: string) =>
 const percent = amount('percent', '%');
 const seed = amount('seed', '', 'seed');
 const wait = { is: 'duration?', field: 'waitMs', word: 'wait' } as const;
-const skip = { ...amount('skip', '', 'skip'), fallback: 0 } as const;
+const skip = { ...amount('skip', '', 'skip'), fallback: 0, range: 'skip' } as const;
 const call = { is: 'call', field: 'call', word: 'in' } as const;
 
 /** The inverses, in the order in which a run heals its faults. */
@@ -357,59 +406,96 @@ export type InverseName = keyof typeof inverseTable;
 /** The kind of a fault that is not an inverse. */
 export type DisruptionName = Exclude<FaultName, InverseName>;
 
-const packet = { family: 'packet', inverse: 'restore-packets' } as const;
-const connection = { ...packet, serversOnly: true } as const;
-const clock = { family: 'clock', inverse: 'reset-clock' } as const;
-const crash = { family: 'crash', inverse: 'start', syntax: [nodes], stops: true } as const;
+/** A broad fault whose nodes keep running, with their state and their work in flight. */
+const benign = { loses: 'nothing', stops: false, interrupts: false, endsUnseen: false, coveredBy: [] } as const;
+const packet = { ...benign, family: 'packet', inverse: 'restore-packets', condition: 'disturbed' } as const;
+const message = { ...packet, needs: ['messages'] } as const;
+const connection = { ...packet, needs: ['connections'] } as const;
+const clock = { ...benign, family: 'clock', inverse: 'reset-clock', condition: 'skewed', needs: [] } as const;
+const down = { inverse: 'start', condition: 'down', interrupts: true, endsUnseen: false, coveredBy: [] } as const;
+const crash = { ...down, family: 'crash', needs: [], syntax: [nodes] } as const;
 const powerFailure = { ...crash, alsoTests: ['disk'], loses: 'unsynced' } as const;
-const oneProcess = { syntax: [processName, nodes], serversOnly: true } as const;
-const failpoint = { inverse: 'restore-calls', serversOnly: true } as const;
-const disk = { family: 'disk', inverse: 'restore-disks', syntax: [nodes] } as const;
-const diskError = { ...disk, loses: 'unsynced', stops: true } as const;
+const pause = { ...benign, family: 'pause' } as const;
+const slowdown = { ...benign, family: 'slowdown' } as const;
+const administration = { ...benign, family: 'administration' } as const;
+const oneProcess = { condition: 'lacking-process', needs: ['processes'], syntax: [processName, nodes] } as const;
+const failpoint = { inverse: 'restore-calls', condition: 'faulty-calls', needs: ['failpoints', 'simulator'] } as const;
+const disk = { ...benign, family: 'disk', inverse: 'restore-disks', needs: [], syntax: [nodes] } as const;
+const diskError = { ...disk, condition: 'faulty-disk', loses: 'unsynced', stops: 'later' } as const;
 /** Damage to files is permanent. Its inverse is `start`, because the node resumes with the damaged files then. */
-const fileDamage = { family: 'disk', inverse: 'start', alsoTests: ['crash'] } as const;
+const fileDamage = { ...disk, inverse: 'start', condition: 'damaged', needs: ['files'], alsoTests: ['crash'] } as const;
 
-const faultTable: { readonly [Name in DisruptionName]: FaultDescriptor<keyof FaultOf<Name>> } = {
+/** Seeds depend on the order, so append new faults. */
+const faultTable = {
   partition: {
+    ...benign,
     family: 'partition',
     inverse: 'heal',
+    condition: 'cut',
+    needs: ['packet-filter'],
     syntax: [{ is: 'links', field: 'cut' }],
     effect: 'blocks these links',
   },
   delay: {
     ...packet,
+    needs: [],
     syntax: [links, amount('timeMs', 'ms', 'by'), optionalMs('jitterMs', 'jitter')],
     effect: 'delays messages',
   },
-  loss: { ...packet, syntax: [links, percent], effect: 'drops this share of messages' },
-  duplicate: { ...packet, syntax: [links, percent], effect: 'delivers this share of messages twice' },
-  reorder: { ...packet, syntax: [links, percent], effect: 'delivers this share of messages late' },
-  corrupt: { ...packet, syntax: [links, percent], effect: 'corrupts this share of messages' },
-  rate: { ...packet, syntax: [links, amount('bitsPerSecond', 'bit/s')], effect: 'limits bandwidth' },
-  hold: { ...packet, inverse: 'release', alsoTests: ['partition'], syntax: [links], effect: 'holds messages back' },
+  loss: { ...packet, needs: ['packet-filter'], syntax: [links, percent], effect: 'drops this share of messages' },
+  duplicate: { ...message, syntax: [links, percent], effect: 'delivers this share of messages twice' },
+  reorder: { ...message, syntax: [links, percent], effect: 'delivers this share of messages late' },
+  corrupt: { ...message, syntax: [links, percent], effect: 'corrupts this share of messages' },
+  rate: { ...packet, needs: [], syntax: [links, amount('bitsPerSecond', 'bit/s')], effect: 'limits bandwidth' },
+  hold: {
+    ...message,
+    inverse: 'release',
+    condition: 'held',
+    alsoTests: ['partition'],
+    syntax: [links],
+    effect: 'holds messages back',
+  },
   'lose-response': {
     ...connection,
+    interrupts: true,
     syntax: [links, percent, optionalMs('silenceMs', 'silence')],
     noun: 'lost-response fault',
     effect: 'loses responses to the caller, and resets after the silence; `app>db` names the caller first',
   },
   'reset-connection': {
     ...connection,
+    interrupts: true,
     syntax: [links, percent],
     noun: 'reset fault',
     effect: 'resets open connections, then this share of requests',
   },
-  kill: { ...crash, loses: 'memory', effect: 'crashes nodes' },
-  pause: { family: 'pause', inverse: 'resume', syntax: [nodes], stops: true, effect: 'freezes nodes' },
+  kill: { ...crash, loses: 'memory', stops: 'at-once', effect: 'crashes nodes' },
+  pause: {
+    ...pause,
+    inverse: 'resume',
+    condition: 'paused',
+    needs: [],
+    stops: 'at-once',
+    syntax: [nodes],
+    effect: 'freezes nodes',
+  },
   'kill-process': {
+    ...crash,
     ...oneProcess,
-    family: 'crash',
     inverse: 'start-process',
     loses: 'memory',
+    stops: false,
     effect: 'kills a process',
   },
-  'pause-process': { ...oneProcess, family: 'pause', inverse: 'resume-process', effect: 'freezes a process' },
-  slow: { family: 'slowdown', inverse: 'restore-speed', syntax: [nodes, percent], effect: 'slows nodes to this speed' },
+  'pause-process': { ...pause, ...oneProcess, inverse: 'resume-process', effect: 'freezes a process' },
+  slow: {
+    ...slowdown,
+    inverse: 'restore-speed',
+    condition: 'slow',
+    needs: [],
+    syntax: [nodes, percent],
+    effect: 'slows nodes to this speed',
+  },
   bump: { ...clock, syntax: [{ is: 'amounts', field: 'deltaMs', unit: 'ms' }], effect: 'moves wall clocks' },
   drift: { ...clock, syntax: [{ is: 'amounts', field: 'partsPerMillion', unit: 'ppm' }], effect: 'sets clock rates' },
   strobe: {
@@ -422,14 +508,19 @@ const faultTable: { readonly [Name in DisruptionName]: FaultDescriptor<keyof Fau
     ],
     effect: 'flips wall clocks back and forth',
   },
-  'lose-unfsynced': { ...powerFailure, noun: 'power failure', effect: 'cuts the power' },
-  'torn-write': { ...powerFailure, noun: 'torn write', effect: 'cuts the power during a write' },
-  misdirect: { ...disk, loses: 'synced', effect: 'sends the next synced write to the wrong place' },
+  'lose-unfsynced': { ...powerFailure, stops: 'at-once', noun: 'power failure', effect: 'cuts the power' },
+  'torn-write': { ...powerFailure, stops: 'later', noun: 'torn write', effect: 'cuts the power during a write' },
+  misdirect: {
+    ...disk,
+    condition: 'damaged',
+    loses: 'synced',
+    effect: 'sends the next synced write to the wrong place',
+  },
   eio: { ...diskError, syntax: [nodes, percent], effect: 'fails this share of syncs' },
   enospc: { ...diskError, effect: 'fills disks' },
   'failed-fsync': { ...diskError, effect: 'fails the next sync' },
-  'ignored-fsync': { ...disk, loses: 'synced-silently', effect: 'ignores syncs' },
-  'slow-disk': { ...disk, syntax: [nodes, amount('factor', 'times')], effect: 'slows syncs' },
+  'ignored-fsync': { ...disk, condition: 'damaged', loses: 'synced-silently', effect: 'ignores syncs' },
+  'slow-disk': { ...disk, condition: 'faulty-disk', syntax: [nodes, amount('factor', 'times')], effect: 'slows syncs' },
   truncate: {
     ...fileDamage,
     loses: 'synced-silently',
@@ -443,8 +534,11 @@ const faultTable: { readonly [Name in DisruptionName]: FaultDescriptor<keyof Fau
     effect: 'flips bits in a file of a stopped node',
   },
   'any-order': {
+    ...benign,
     family: 'order',
     inverse: 'in-order',
+    condition: 'unordered',
+    needs: ['simulated-state-machine'],
     alsoTests: ['partition', 'packet', 'pause', 'clock'],
     loses: 'unsynced',
     syntax: [],
@@ -452,59 +546,77 @@ const faultTable: { readonly [Name in DisruptionName]: FaultDescriptor<keyof Fau
     effect: 'switches to the any-order simulator',
   },
   remove: {
-    family: 'administration',
+    ...administration,
     inverse: 'add',
+    condition: 'shrunk',
+    needs: ['membership'],
     syntax: [{ is: 'node', field: 'node' }],
     effect: 'removes a member from the cluster',
   },
   upgrade: {
-    family: 'administration',
+    ...administration,
     inverse: 'finish-upgrade',
+    condition: 'restarting',
+    needs: [],
     loses: 'memory',
+    endsUnseen: true,
     syntax: [nodes, { is: 'version', field: 'to' }],
     effect: 'restarts nodes in another version',
   },
   operate: {
-    family: 'administration',
+    ...administration,
     inverse: 'end-operations',
-    serversOnly: true,
+    condition: 'operating',
+    needs: ['operations'],
+    endsUnseen: true,
     syntax: [{ is: 'name', field: 'operation' }, nodes, optionalMs('everyMs', 'every')],
     noun: 'operation fault',
     effect: "starts one of the target's own operations",
   },
   'delay-connection': {
     ...connection,
+    needs: ['connections', 'simulator'],
     coveredBy: ['delay'],
-    syntax: [links, percent, amount('timeMs', 'ms', 'by'), optionalMs('gapMs', 'gap'), seed],
+    syntax: [
+      links,
+      { ...percent, range: 'percent' },
+      { ...amount('timeMs', 'ms', 'by'), range: 'duration' },
+      { ...optionalMs('gapMs', 'gap'), range: 'duration' },
+      seed,
+    ],
+    nemesis: 'slow-connection',
     noun: 'connection delay',
     effect: 'delays this share of the connections, and at least one',
   },
   stall: {
+    ...slowdown,
     ...failpoint,
-    family: 'slowdown',
     coveredBy: ['pause'],
-    syntax: [nodes, amount('timeMs', 'ms', 'for'), skip, call],
+    syntax: [nodes, { ...amount('timeMs', 'ms', 'for'), range: 'duration' }, skip, call],
     effect: 'stalls one thread before a system call, or at a place in its code',
   },
   'fail-call': {
     ...diskError,
     ...failpoint,
+    interrupts: true,
+    endsUnseen: true,
     coveredBy: ['failed-fsync', 'eio', 'enospc', 'reset-connection'],
     syntax: [nodes, { is: 'errno?', field: 'error', word: 'with' }, skip, call],
+    nemesis: 'call-error',
     noun: 'failed call',
     effect: 'fails one system call',
   },
   stop: {
+    ...down,
     family: 'administration',
-    inverse: 'start',
+    needs: ['server'],
     loses: 'memory',
-    stops: true,
-    serversOnly: true,
+    stops: 'later',
     coveredBy: ['kill'],
-    syntax: [nodes, wait],
+    syntax: [nodes, { ...wait, range: 'duration' }],
     effect: 'stops nodes gracefully, and kills them after 10 s or the given time',
   },
-};
+} as const satisfies { readonly [Name in DisruptionName]: FaultDescriptor<keyof FaultOf<Name>> };
 
 /** The descriptors by name. Histories from other tools have faults without one. */
 export const faultDescriptors: ReadonlyMap<string, FaultDescriptor> = new Map(Object.entries(faultTable));
@@ -526,7 +638,7 @@ export const damagesSyncedData = ({ loses }: FaultDescriptor): boolean =>
 
 /** Whether a fault preserves a node's memory and its place in the cluster. */
 export const preservesMemory = ({ loses, family }: FaultDescriptor): boolean =>
-  loses === undefined && family !== 'administration';
+  loses === 'nothing' && family !== 'administration';
 
 /** The faults that lose or change synced data. A guarantee with `under: 'all'` does not cover them. */
 export const durabilityFaults: ReadonlySet<string> = new Set(faultsWhere(damagesSyncedData));
@@ -540,3 +652,38 @@ export const inverses: Readonly<Partial<Record<FaultName, readonly FaultName[]>>
 );
 
 export const beginsFault = (f: string): boolean => !(f in inverses);
+
+/** The faults that have one of these needs. */
+export type FaultNeeding<Needed extends Need> = {
+  [Name in DisruptionName]: (typeof faultTable)[Name]['needs'][number] & Needed extends never ? never : Name;
+}[DisruptionName];
+
+/** Returns the faults that have a need, and the inverses that end only those. */
+export function faultsNeeding(need: Need): readonly FaultName[] {
+  const faults: readonly FaultName[] = faultsWhere(({ needs }) => needs.includes(need));
+  const names = Object.keys(inverses) as InverseName[];
+  return [...faults, ...names.filter((name) => inverses[name]!.every((f) => faults.includes(f)))];
+}
+
+export const hasNeed = <Needed extends Need>(fault: Fault, need: Needed): fault is FaultOf<FaultNeeding<Needed>> =>
+  faultDescriptors.get(fault.f)?.needs.includes(need) === true;
+
+export const needsServers = ({ needs }: FaultDescriptor): boolean => serverNeeds.some((need) => needs.includes(need));
+
+export const isClockFault = (f: string): boolean => faultDescriptors.get(f)?.family === 'clock';
+
+/** Whether a fault takes effect only at a later system call, which the completion of `restore-calls` reports. */
+export const armsFailpoint = (f: string): boolean => faultDescriptors.get(f)?.inverse === 'restore-calls';
+
+export const powerFailures: readonly FaultName[] = faultsWhere(
+  ({ family, loses }) => family === 'crash' && loses === 'unsynced',
+);
+
+export const diskErrors: readonly FaultName[] = faultsWhere(
+  ({ family, loses }) => family === 'disk' && loses === 'unsynced',
+);
+
+/** The crashes that happen exactly when they are injected, so that a trigger can aim them. */
+export const instantCrashes: readonly string[] = faultsWhere(
+  ({ family, stops }) => family === 'crash' && stops === 'at-once',
+);

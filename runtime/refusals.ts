@@ -1,5 +1,5 @@
-/** The reasons for refusing a fault that several runtimes share. */
-import { type FaultName, faultsWhere } from '../harness/spec/fault.ts';
+/** The reasons for which runtimes refuse a fault. Most follow from the needs in its descriptor. */
+import { type FaultName, faultsNeeding } from '../harness/spec/fault.ts';
 import type { TestedSystem } from '../harness/systems/target-kind.ts';
 import { firstPlan } from '../harness/systems/validate-target.ts';
 
@@ -11,14 +11,16 @@ export const refusing = (faults: readonly FaultName[], reason: string): Refusals
 
 /** The faults on TCP connections. The nodes of state machines and programs exchange messages instead. */
 const connectionRefusals = refusing(
-  faultsWhere(({ family, serversOnly }) => family === 'packet' && serversOnly),
+  faultsNeeding('connections'),
   'only third-party servers and stacks have TCP connections for this fault; state machines take --nemesis packet',
 );
 
-const callFaults = ['stall', 'fail-call', 'restore-calls'] as const;
+const callFaults = faultsNeeding('failpoints');
+const membershipFaults = faultsNeeding('membership');
 
 /** The faults on the connections, system calls, and signals of servers. */
 export const nonServerRefusals: Refusals = {
+  ...refusing(faultsNeeding('server'), 'only third-party servers and stacks support it'),
   ...connectionRefusals,
   ...refusing(
     callFaults,
@@ -31,28 +33,45 @@ export const nonServerRefusals: Refusals = {
 export const needsProxy = (fault: FaultName): boolean => fault === 'delay' || fault in connectionRefusals;
 
 const singleProcessRefusals = refusing(
-  ['kill-process', 'start-process', 'pause-process', 'resume-process'],
+  faultsNeeding('processes'),
   "this fault needs nodes with several processes: declare the processes in the target's plan",
 );
 
 export const operationRefusals = refusing(
-  ['operate', 'end-operations'],
+  faultsNeeding('operations'),
   'only third-party servers can declare operations',
 );
 
 /** The faults that need the simulator. */
 export const realTimeRefusals: Refusals = {
+  ...refusing(faultsNeeding('simulator'), 'only the simulator supports it; use --runtime sim'),
   'delay-connection': 'a single connection can be delayed only in the simulator; use --runtime sim',
   ...refusing(callFaults, 'ftest intercepts system calls only in the simulator; use --runtime sim'),
   'ignored-fsync': 'a real disk does not ignore syncs; use the simulator',
   ...refusing(
-    ['any-order', 'in-order'],
+    faultsNeeding('simulated-state-machine'),
     'real nodes run in real time and cannot be stepped in any order; use the simulator',
   ),
 };
 
+/** The faults that cannot be injected into real nodes that communicate over TCP. */
+export const impossibleFaults: Refusals = {
+  ...refusing(faultsNeeding('messages'), 'the nodes use TCP, which would hide it from them'),
+  ...refusing(['hold', 'release'], 'the kernel can drop packets but cannot hold them; use the simulator'),
+  ...realTimeRefusals,
+};
+
 /** The faults that only servers can get. */
 export const stateMachineRefusals: Refusals = { ...singleProcessRefusals, ...operationRefusals, ...nonServerRefusals };
+
+const contractReason = 'only state machines support it';
+const orderRefusals = refusing(faultsNeeding('simulated-state-machine'), contractReason);
+const maelstromRefusals: Refusals = { ...orderRefusals, ...nonServerRefusals };
+const serverRefusals: Refusals = { ...refusing(faultsNeeding('messages'), contractReason), ...orderRefusals };
+
+/** Returns the reason why a simulated program or server cannot get a fault. */
+export const programRefusalOf = (fault: FaultName, system: TestedSystem): string | undefined =>
+  (system.kind === 'program' ? maelstromRefusals : serverRefusals)[fault] ?? undeclaredRefusal(fault, system);
 
 /** Returns the reason why `system` lacks something that a fault needs. An unknown system lacks only several processes. */
 export function undeclaredRefusal(fault: FaultName, system: TestedSystem | undefined): string | undefined {
@@ -61,7 +80,7 @@ export function undeclaredRefusal(fault: FaultName, system: TestedSystem | undef
     return isDeclared ? undefined : singleProcessRefusals[fault];
   }
   if (system === undefined) return undefined;
-  if (fault === 'add' || fault === 'remove') {
+  if (membershipFaults.includes(fault)) {
     const isDeclared = (system.kind === 'state-machine' || system.kind === 'server') && system.membership !== undefined;
     return isDeclared ? undefined : `${system.name} does not support membership changes`;
   }

@@ -3,8 +3,8 @@
 import { displayList } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import { fieldOf } from '../../history/value.ts';
+import { armsFailpoint } from '../../node-contract/fault.ts';
 import type { Checker, Verdict } from '../checker.ts';
-import { armsFailpoint } from './fault-conditions.ts';
 import { countFaults } from './faults.ts';
 import { lineOfPhase } from './phases.ts';
 

@@ -1,7 +1,7 @@
 import type { History } from '../../history/history.ts';
 import { fieldOf, formatValue, isPlainMap, type Value } from '../../history/value.ts';
+import { armsFailpoint, inverses } from '../../node-contract/fault.ts';
 import type { Verdict } from '../checker.ts';
-import { armsFailpoint, inverseConditions } from './fault-conditions.ts';
 
 /** A requested nemesis and the `f` values of its ops. */
 export interface RequestedNemesis {
@@ -17,7 +17,7 @@ export interface FaultsVerdict extends Verdict {
 }
 
 /** An inverse starts no fault, and `settle` only waits. */
-const startsFault = (f: string): boolean => f !== 'settle' && !Object.hasOwn(inverseConditions, f);
+const startsFault = (f: string): boolean => f !== 'settle' && !Object.hasOwn(inverses, f);
 
 /**
  * Counts the injected faults by `f`. A nemesis op has an invocation line and a completion line. It counts on

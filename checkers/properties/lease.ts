@@ -8,9 +8,9 @@
 import type { History } from '../../history/history.ts';
 import { isWithin } from '../../history/invoked-fs.ts';
 import { fieldOf, formatValue, isArray, type Value } from '../../history/value.ts';
+import { isClockFault } from '../../node-contract/fault.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
-import { faultConditions } from './fault-conditions.ts';
 import { isOk } from './final-round.ts';
 import { Findings } from './findings.ts';
 import { allKeysChecker, type ObjectVerdict, verdictFrom } from './object-checker.ts';
@@ -40,8 +40,6 @@ export const leaseProperty: Property = {
   checkedFor: 'keys that end with their leases',
   headlines,
 };
-
-const isClockFault = (f: string): boolean => faultConditions[f as keyof typeof faultConditions] === 'skewed';
 
 interface Lease {
   readonly id: Value;

@@ -11,11 +11,11 @@ import { fieldOf, type Value } from '../../history/value.ts';
 import {
   type Condition,
   clusterConditions,
-  faultConditions,
+  faultDescriptors,
   impairments,
-  inverseConditions,
+  inverses,
   linkConditions,
-} from './fault-conditions.ts';
+} from '../../node-contract/fault.ts';
 
 /** A connected component of the cluster. */
 export interface Group {
@@ -86,11 +86,18 @@ export const isMajority = (group: Group | undefined, nodes: number): group is Gr
 export const majorityIn = ({ groups }: ConnectivityInterval): Group | undefined =>
   groups.find((group) => isMajority(group, groups.length));
 
-const conditionByFault: ReadonlyMap<string, Condition> = new Map(Object.entries(faultConditions));
-const conditionsByInverse: ReadonlyMap<string, readonly Condition[]> = new Map(Object.entries(inverseConditions));
+const conditionOf = (f: string): Condition | undefined => faultDescriptors.get(f)?.condition;
+
+/** The conditions that each inverse ends. */
+const conditionsByInverse: ReadonlyMap<string, readonly Condition[]> = new Map(
+  Object.entries(inverses).map(([name, faults]) => [
+    name,
+    faults.map((f) => conditionOf(f)!).filter((each) => each !== 'damaged'),
+  ]),
+);
 
 const concerns = (f: string, condition: Condition): boolean =>
-  conditionByFault.get(f) === condition || conditionsByInverse.get(f)?.includes(condition) === true;
+  conditionOf(f) === condition || conditionsByInverse.get(f)?.includes(condition) === true;
 
 /** An upgrade restarts nodes between its invocation and its completion, so both lines are changes. */
 const changesOnInvocation = (f: string): boolean =>
@@ -122,7 +129,7 @@ class Cluster {
     } else if (!conditionsByInverse.has(f)) {
       // The `stop` of a Jepsen test names no nodes, and may mean anything.
       const isForeign = f === 'stop' && fieldOf(value, 'nodes') === undefined;
-      this.#begin(isForeign ? undefined : conditionByFault.get(f), value, nodes);
+      this.#begin(isForeign ? undefined : conditionOf(f), value, nodes);
     } else if (f !== 'add' || fieldOf(value, 'node') === undefined) {
       // Only an `add` that names no node restores all of them.
       for (const condition of conditionsByInverse.get(f) ?? []) this.#affected.delete(condition);

@@ -3,6 +3,7 @@
  * nor the size of the data is a fault of the system. The run and the recovery checker share this calculation.
  */
 import type { Op } from '../../history/op.ts';
+import { faultDescriptors, faultsWhere, inverseOf } from '../../node-contract/fault.ts';
 
 /** The load of a run, at the start of the recovery phase. */
 export interface PastLoad {
@@ -58,7 +59,7 @@ function remainingDelayMs({ faults, time }: PastLoad): number {
   let longestMs = 0;
   let deliveredByMs = 0;
   for (const { f, value, time: lineNs } of faults) {
-    if (f === 'delay' || f === 'delay-connection')
+    if (faultDescriptors.get(f)?.family === 'packet')
       longestMs = Math.max(longestMs, (value as { readonly timeMs?: number } | undefined)?.timeMs ?? 0);
     if (f !== 'restore-packets') continue;
     if (longestMs >= longDelayMsMin) deliveredByMs = Math.max(deliveredByMs, lineNs / 1e6 + longestMs);
@@ -71,10 +72,9 @@ function remainingDelayMs({ faults, time }: PastLoad): number {
 const retransmissionMs = { first: 1000, max: 120_000 };
 
 /** Faults that drop packets, with the fault that ends each. */
-const inverses: ReadonlyMap<string, string> = new Map([
-  ['partition', 'heal'],
-  ['loss', 'restore-packets'],
-]);
+const inverses: ReadonlyMap<string, string> = new Map(
+  faultsWhere(({ needs }) => needs.includes('packet-filter')).map((f) => [f, inverseOf(f)]),
+);
 
 /**
  * TCP doubles its retransmission timeout after each loss (RFC 6298, section 5.5), so a link that was blocked for some

@@ -29,6 +29,7 @@ function describeAllowance({ difference, evidence, gaps }: Allowance): string {
 }
 
 const losses = {
+  nothing: '',
   memory: 'its memory',
   unsynced: 'unsynced writes',
   synced: 'synced data',
@@ -68,7 +69,7 @@ const parts: Readonly<Record<string, (registry: Registry) => string>> = {
         code(f),
         family,
         code(inverse),
-        loses ? losses[loses] : '',
+        losses[loses],
       ]),
     ]),
   'fault-syntax': () =>

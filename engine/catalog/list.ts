@@ -17,9 +17,7 @@ import { consistencyModels } from '../../history-check/object-workloads.ts';
 import { transactionModelsByName, transactionWorkloads } from '../../history-check/transaction-workloads.ts';
 import { checkableWorkloads } from '../../history-check/workloads.ts';
 import type { Guarantee, Trigger } from '../../node-contract/system.ts';
-import { impossibleFaults } from '../../runtime/real/kernel-pods/impossible-faults.ts';
-import { stateMachineRefusals } from '../../runtime/refusals.ts';
-import { serverRefusals } from '../../runtime/sim/hosting/refusals.ts';
+import { impossibleFaults, realTimeRefusals } from '../../runtime/refusals.ts';
 import { type ListKind, listKinds } from '../command-names.ts';
 import { findConfig } from '../config/config.ts';
 import { builtInTargets, createRegistry, fullTargetName } from '../registry.ts';
@@ -30,26 +28,16 @@ export type Row = Readonly<Record<string, string | boolean | readonly string[]>>
 /** The entries of each requested kind. */
 export type Catalog = ReadonlyMap<ListKind, readonly Row[]>;
 
-/** Returns the runtimes that can inject a fault into some kind of target. `ftest doctor` checks this machine. */
-async function runtimesByFault({ runtimes }: Registry): Promise<(fault: FaultName) => readonly RuntimeName[]> {
-  const sim = await runtimes.get('sim')?.();
-  const processes = await runtimes.get('process')?.();
-  const isPossible: Readonly<Record<RuntimeName, (fault: FaultName) => boolean>> = {
-    sim: (fault) => !(fault in serverRefusals) || sim?.refuses(fault) === undefined,
-    process: (fault) =>
-      (fault in stateMachineRefusals && !(fault in impossibleFaults)) || processes?.refuses(fault) === undefined,
-    docker: (fault) => impossibleFaults[fault] === undefined,
-    namespace: (fault) => impossibleFaults[fault] === undefined,
-    external: (fault) => canBeInjected(fault),
-  };
-  return (fault) => runtimeNames.filter((name) => isPossible[name](fault));
-}
+/** Whether each runtime can inject a fault into some kind of target. `ftest doctor` checks this machine. */
+const canInject: Readonly<Record<RuntimeName, (fault: FaultName) => boolean>> = {
+  sim: () => true,
+  process: (fault) => !(fault in realTimeRefusals),
+  docker: (fault) => !(fault in impossibleFaults),
+  namespace: (fault) => !(fault in impossibleFaults),
+  external: (fault) => canBeInjected(fault),
+};
 
-type RuntimesOf = Awaited<ReturnType<typeof runtimesByFault>>;
-
-const rowsOf: Readonly<
-  Record<ListKind, (registry: Registry, runtimesFor: RuntimesOf, custom: readonly CheckableWorkload[]) => Row[]>
-> = {
+const rowsOf: Readonly<Record<ListKind, (registry: Registry, custom: readonly CheckableWorkload[]) => Row[]>> = {
   targets: ({ targets }) =>
     [...targets.values()].map((target) => {
       const { name, services, defaultWorkload, bugs, guarantees, summary } = target;
@@ -75,11 +63,11 @@ const rowsOf: Readonly<
       targets: [...targets.values()].filter(({ services }) => services.includes(service)).map((target) => target.name),
       summary,
     })),
-  nemeses: ({ nemeses }, runtimesFor) =>
+  nemeses: ({ nemeses }) =>
     [...nemeses.values()].map(({ name, faults, summary }) => ({
       name,
       faults,
-      runtimes: runtimeNames.filter((runtime) => faults.every((fault) => runtimesFor(fault).includes(runtime))),
+      runtimes: runtimeNames.filter((runtime) => faults.every(canInject[runtime])),
       summary,
     })),
   guarantees: ({ targets, workloads }) =>
@@ -99,7 +87,7 @@ const rowsOf: Readonly<
         summary,
       })),
     ),
-  models: (_registry, _runtimesFor, custom) => [
+  models: (_registry, custom) => [
     ...consistencyModels.map(({ name, workloads = ['every object'], summary }) => ({
       name,
       kind: 'of objects',
@@ -181,10 +169,9 @@ const formatFaultsBriefly = (under: Guarantee['under']): string =>
 export async function list(kind?: ListKind, name?: string, configFile?: string): Promise<Catalog> {
   const config = await findConfig(configFile);
   const all = createRegistry({ custom: config ?? {} });
-  const runtimes = await runtimesByFault(all);
   const custom = [...customCheckableWorkloads(config?.workloads ?? [], config?.models ?? []).values()];
   const catalogOf = (registry: Registry): Catalog =>
-    new Map((kind === undefined ? listKinds : [kind]).map((each) => [each, rowsOf[each](registry, runtimes, custom)]));
+    new Map((kind === undefined ? listKinds : [kind]).map((each) => [each, rowsOf[each](registry, custom)]));
   if (name === undefined) return catalogOf(all);
   const target = all.targets.get(fullTargetName(name));
   if (target !== undefined && kind !== 'nemeses' && kind !== 'models') {
@@ -192,7 +179,7 @@ export async function list(kind?: ListKind, name?: string, configFile?: string):
     return catalogOf({ ...all, targets: new Map([[target.name, target]]), workloads: new Map(workloads) });
   }
   const noun = kind && singulars[kind];
-  const rows = noun === undefined ? [] : rowsOf[kind!](all, runtimes, custom);
+  const rows = noun === undefined ? [] : rowsOf[kind!](all, custom);
   const named = rows.filter((row) => row.name === name);
   if (named.length > 0) return new Map([[kind!, named]]);
   const names = noun === undefined ? all.targets.keys() : rows.map((row) => String(row.name));

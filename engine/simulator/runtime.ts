@@ -1,7 +1,7 @@
 /** The runtime `sim`, which passes each test to the simulator for its kind of target. */
 import type { Runtime } from '../../harness/run/interfaces.ts';
+import { programRefusalOf } from '../../runtime/refusals.ts';
 import { withAnyOrder } from '../../runtime/sim/any-order/any-order.ts';
-import { programRefusalOf } from '../../runtime/sim/hosting/refusals.ts';
 import { simRuntime } from '../../runtime/sim/timed/runtime.ts';
 
 /** @param isLocal Whether some parts were passed by value. A worker cannot get them, so programs run on this thread. */

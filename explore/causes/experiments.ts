@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import { siteNamesOf } from '../../harness/recording/site-names.ts';
 import type { TimedFault } from '../../harness/schedule/fault-syntax.ts';
+import { instantCrashes } from '../../harness/spec/fault.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 
 /** A simulated run with its trace. */
@@ -31,8 +32,7 @@ export function hasSameFileSteps(run: SteppedRun, original: SteppedRun, beforeNs
   return isDeepStrictEqual(madeIn(run), madeIn(original));
 }
 
-const isCrash = (fault: TimedFault['fault'] | undefined): boolean =>
-  fault?.f === 'kill' || fault?.f === 'lose-unfsynced';
+const isCrash = (fault: TimedFault['fault'] | undefined): boolean => instantCrashes.includes(fault?.f ?? '');
 
 const crashesIn = ({ faults }: SteppedRun): number => faults.filter(({ fault }) => isCrash(fault)).length / 2;
 

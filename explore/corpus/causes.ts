@@ -7,7 +7,7 @@
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { properties } from '../../checkers/properties/index.ts';
 import { errorsChecker } from '../../harness/results/errors-without-faults.ts';
-import { beginsFault, type FaultName, isClockFault } from '../../harness/spec/fault.ts';
+import { beginsFault, type FaultName, faultDescriptors, isClockFault } from '../../harness/spec/fault.ts';
 import type { Finding, JobReport } from '../runs/job.ts';
 import { allEntriesOf } from '../space/site-schedules.ts';
 import { type FiredFault, type Hit, separateWindows } from './cause-windows.ts';
@@ -23,20 +23,9 @@ export function symptomOf({ violation: { checker, kind, effect } }: Pick<Finding
   return checkersWithRules.includes(checker) ? `${checker} ${kind}` : checker;
 }
 
-const interruptions: readonly FaultName[] = [
-  'kill',
-  'stop',
-  'fail-call',
-  'kill-process',
-  'lose-unfsynced',
-  'torn-write',
-  'lose-response',
-  'reset-connection',
-];
-
 /** A fault either ends some work halfway, or changes the order of work. */
 const effectOf = (f: FaultName): string =>
-  interruptions.includes(f) ? 'interruption' : isClockFault(f) ? 'clock' : 'delay';
+  faultDescriptors.get(f)?.interrupts ? 'interruption' : isClockFault(f) ? 'clock' : 'delay';
 
 const scheduledFaultsOf = ({ spec }: Finding): readonly FaultName[] =>
   allEntriesOf(spec)

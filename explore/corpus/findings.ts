@@ -2,6 +2,7 @@
 
 import { errorsChecker } from '../../harness/results/errors-without-faults.ts';
 import { startUpChecker } from '../../harness/run/start-up.ts';
+import { faultsWhere } from '../../harness/spec/fault.ts';
 import { type Finding, isShorter, type JobReport } from '../runs/job.ts';
 import type { FiredFault } from './cause-windows.ts';
 import { Causes, type SitesBySituation } from './causes.ts';
@@ -50,10 +51,12 @@ const isLoss = ({ violation }: Finding): boolean => violation.effect === 'lost-d
 const visibleFirst = (findings: readonly Finding[]): readonly Finding[] =>
   findings.toSorted((a, b) => Number(b.violation.isVisible) - Number(a.violation.isVisible));
 
+const crashes = faultsWhere(({ family, stops }) => stops && family === 'crash');
+
 /** Findings with the same name count as one. */
 function findingKeyOf({ spec, violation: { checker, kind } }: Finding, { faults }: JobReport): string {
   if (['invariants', 'nodes', errorsChecker].includes(checker)) return `${checker} ${kind}`;
   // A program that loses data in a crash would otherwise hide every other bug that the same checker detects.
-  const hasCrashes = spec.simulator !== undefined && ['kill', 'lose-unfsynced', 'torn-write'].some((f) => f in faults);
+  const hasCrashes = spec.simulator !== undefined && crashes.some((f) => f in faults);
   return hasCrashes ? `${checker} with crashes` : checker;
 }

@@ -1,13 +1,15 @@
 import { lineOfHeal } from '../../checkers/properties/phases.ts';
 import { quantilesOf } from '../../checkers/properties/quantiles.ts';
 import type { NodeChange } from '../../harness/results/execution.ts';
-import { beginsFault, isFaultOp } from '../../harness/spec/fault.ts';
+import { beginsFault, faultsWhere, isFaultOp } from '../../harness/spec/fault.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { type History, okCode } from '../../history/history.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 
-/** Faults that force a failover or a restart. An operation can transfer leadership without any timeout. */
-const disruptions: ReadonlySet<string> = new Set(['partition', 'kill', 'pause', 'lose-unfsynced', 'torn-write']);
+/** Faults that force a failover or a restart. An operation or a graceful stop can transfer leadership without any timeout. */
+const disruptions: ReadonlySet<string> = new Set(
+  faultsWhere(({ family, stops }) => family === 'partition' || (stops && ['crash', 'pause'].includes(family))),
+);
 
 /**
  * Returns the median time from a fault until another node is the primary. If the run has one node or no primaries, it is the

@@ -3,23 +3,16 @@ import { quantilesOf } from '../../checkers/properties/quantiles.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
 import { type RunCost, sumOf } from '../../harness/results/boot-plan.ts';
 import type { Episode, EpisodeEntry } from '../../harness/schedule/episodes/episode-syntax.ts';
+import { faultsWhere } from '../../harness/spec/fault.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { nsPerS } from '../../history/time-units.ts';
 import type { JobReport } from '../runs/job.ts';
 import { allEntriesOf, hasDiskFaults, isCold } from '../space/site-schedules.ts';
 
-/** The nemeses and faults after which nodes start again. */
-const restarting = [
-  'kill',
-  'stop',
-  'lose-unfsynced',
-  'torn-write',
-  'upgrade',
-  'truncate',
-  'bitflip',
-  'ignored-fsync',
-  'misdirect',
-];
+/** The faults after which nodes start again, and their nemeses. A node reads damaged data only after a restart. */
+const restarting: readonly string[] = faultsWhere(({ condition }) =>
+  ['down', 'damaged', 'restarting'].includes(condition),
+);
 
 /** A restore takes about this share of the boot. */
 const restoreShare = 1 / 20;

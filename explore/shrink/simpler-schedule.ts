@@ -5,7 +5,7 @@
 
 import { readTimedFault, type TimedFault, writeTimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { readTimedStep, type Step, type TimedStep, writeTimedStep } from '../../harness/schedule/step-syntax.ts';
-import { beginsFault, type Fault, type FaultOf } from '../../harness/spec/fault.ts';
+import { beginsFault, type Fault, type FaultOf, powerFailures } from '../../harness/spec/fault.ts';
 import { nodeIdsOf, type ScheduleSpec, type TestSpec } from '../../harness/spec/spec.ts';
 
 /** Returns the milder forms of an entry of `faults` or `steps`. Ops have none. */
@@ -79,7 +79,7 @@ function milderFaults(fault: Fault): readonly Fault[] {
   if (!('nodes' in fault) || !beginsFault(fault.f)) return [];
   const { nodes } = fault;
   return [
-    ...(fault.f === 'lose-unfsynced' || fault.f === 'torn-write' ? [{ f: 'kill', nodes } as const] : []),
+    ...(powerFailures.includes(fault.f) ? [{ f: 'kill', nodes } as const] : []),
     ...(nodes.length > 1 ? nodes.map((_, i) => ({ ...fault, nodes: nodes.toSpliced(i, 1) })) : []),
     ...('skip' in fault && fault.skip > 0 ? [{ ...fault, skip: 0 }] : []),
     ...(fault.f === 'stall' ? shorterTimes(fault.timeMs).map((timeMs) => ({ ...fault, timeMs })) : []),

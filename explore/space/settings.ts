@@ -17,6 +17,7 @@ import { isSearched, type Nemesis, type Setting, type Workload } from '../../har
 import { versionOf } from '../../harness/parts/versions.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
 import { episodesOf, isFaultEntry, withEpisodes } from '../../harness/schedule/episodes/episode-syntax.ts';
+import { powerFailures } from '../../harness/spec/fault.ts';
 import { nodeIdsOf, type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
 import type { Random } from '../../harness/support/random.ts';
 import { replicasOf } from '../../harness/systems/replicas.ts';
@@ -329,7 +330,7 @@ export function chooseFaults(random: Random, { nemeses: all, defaultNemeses }: S
 
 /** Gives half of a server's runs with power failures the disk model of XFS, which keeps less than the default. */
 export function withDiskModel(random: Random, spec: TestSpec, nemeses = spec.nemesis): TestSpec {
-  const losesPower = nemeses.some((name) => name === 'lose-unfsynced' || name === 'torn-write');
+  const losesPower = powerFailures.some((name) => nemeses.includes(name));
   if (!losesPower || specOptions(spec).diskModel !== undefined || random.chance(1, 2)) return spec;
   return withOptions(spec, { diskModel: 'xfs' });
 }

@@ -2,7 +2,7 @@
 
 import { isKnownLimitation } from '../../harness/parts/guarantees.ts';
 import type { Nemesis } from '../../harness/parts/test-parts.ts';
-import { beginsFault } from '../../harness/spec/fault.ts';
+import { beginsFault, faultDescriptors } from '../../harness/spec/fault.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import type { Guarantee } from '../../node-contract/system.ts';
 
@@ -18,9 +18,12 @@ const serverNemeses = new Set([
   'stop',
 ]);
 
+const narrowNemeses = [...faultDescriptors].flatMap(([f, { coveredBy, nemesis = f }]) =>
+  coveredBy.length > 0 ? nemesis : [],
+);
+
 /** Whether a nemesis hits only one thing at a time. A search aims such faults itself, and never adds the nemesis to a run. */
-export const isNarrowNemesis = (name: string): boolean =>
-  ['slow-connection', 'stall', 'call-error', 'stop'].includes(name);
+export const isNarrowNemesis = (name: string): boolean => narrowNemeses.includes(name);
 
 export const isServerNemesis = ({ name }: Nemesis): boolean => serverNemeses.has(name);
 

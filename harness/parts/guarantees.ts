@@ -31,7 +31,8 @@ export function guaranteesOf(guarantees: readonly Guarantee[], property: string)
 function isCovered(under: 'all' | readonly string[], fault: string): boolean {
   if (under === 'all') return !durabilityFaults.has(fault);
   if (under.includes(fault === 'upgrade' ? 'kill' : fault)) return true;
-  return faultDescriptors.get(fault)?.coveredBy?.every((broader) => under.includes(broader)) ?? false;
+  const coveredBy = faultDescriptors.get(fault)?.coveredBy ?? [];
+  return coveredBy.length > 0 && coveredBy.every((broader) => under.includes(broader));
 }
 
 /**

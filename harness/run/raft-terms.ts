@@ -11,7 +11,7 @@ import type { History } from '../../history/history.ts';
 import type { Guarantee } from '../../node-contract/system.ts';
 import { isKnownLimitation } from '../parts/guarantees.ts';
 import type { BrokenInvariant, TermPoll } from '../results/execution.ts';
-import { durabilityFaults, faultsWhere } from '../spec/fault.ts';
+import { diskErrors, durabilityFaults, powerFailures } from '../spec/fault.ts';
 
 const rules = {
   'monotonic-terms': { violationTitle: 'Term decreased', rule: "A node's term never decreases while it runs." },
@@ -23,9 +23,6 @@ const rules = {
 } as const;
 
 export const termInvariants: readonly string[] = Object.keys(rules);
-
-const diskErrors = faultsWhere(({ family, loses }) => family === 'disk' && loses === 'unsynced');
-const powerFailures = faultsWhere(({ family, loses }) => family === 'crash' && loses === 'unsynced');
 
 /** A fault after which a node may have forgotten its term and its vote. */
 interface Loss {

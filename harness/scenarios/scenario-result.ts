@@ -1,10 +1,10 @@
 /** Checks how a scenario ended. harness/scenarios/scenario.ts describes its ops. */
 
 import type { Checker, Verdict } from '../../checkers/checker.ts';
-import { faultConditions } from '../../checkers/properties/fault-conditions.ts';
 import { countFaults } from '../../checkers/properties/faults.ts';
 import { connectivityOf } from '../../checkers/properties/majorities.ts';
 import type { History } from '../../history/history.ts';
+import { isClockFault } from '../spec/fault.ts';
 
 /** The header with which a test command declares that it handles the failure of a request, as `attempt` does in a scenario. */
 export const attemptHeader = 'Ftest-Attempt';
@@ -190,10 +190,10 @@ function isDuringFault(
 
 /** Returns the last time before a line at which a fault was active, or -Infinity if none had been injected. */
 function endOfFaults(history: History, nodeIds: readonly string[], line: number): number {
-  const faults = Object.keys(countFaults(history, line)) as (keyof typeof faultConditions)[];
+  const faults = Object.keys(countFaults(history, line));
   if (faults.length === 0) return Number.NEGATIVE_INFINITY;
   // Connectivity does not include clocks, whose effects also outlast their repair.
-  if (faults.some((f) => faultConditions[f] === 'skewed')) return history.time(line);
+  if (faults.some(isClockFault)) return history.time(line);
   const intervals = connectivityOf(history, nodeIds).filter(({ from }) => from < line);
   const last = intervals.findLastIndex(
     ({ groups: [group] }) => group?.members.length !== nodeIds.length || !group.isFullyConnected || !group.isFaultFree,

@@ -1,13 +1,12 @@
 /** Runs the faults of a schedule like a nemesis: each is injected at its time and undone at the heal. */
 
-import { armsFailpoint } from '../../checkers/properties/fault-conditions.ts';
 import type { RequestedNemesis } from '../../checkers/properties/faults.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { ignoringEvents, nothing } from '../generators/combinators.ts';
 import type { Generator } from '../generators/generator.ts';
 import { askAgainAt, faultDraft, inversesOf, undoAll } from '../generators/undo-all.ts';
 import { outlastsTimeLimit } from '../scenarios/scenario.ts';
-import { beginsFault, durabilityFaults, type FaultName } from '../spec/fault.ts';
+import { armsFailpoint, beginsFault, durabilityFaults, type FaultName } from '../spec/fault.ts';
 import { nodeIdsOf, type TestSpec } from '../spec/spec.ts';
 import { episodeFaultsOf } from './episodes/episode-syntax.ts';
 import { resolveSelectors } from './fault-selectors.ts';

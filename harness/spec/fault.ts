@@ -2,24 +2,11 @@
  * Faults in a run. A nemesis chooses faults, a runtime injects them, and the history records each as a nemesis op whose
  * `f` is the fault's `f` and whose `value` is the fault.
  */
-import type { faultConditions, inverseConditions } from '../../checkers/properties/fault-conditions.ts';
 import type { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
-import {
-  type DisruptionName,
-  type Fault,
-  type FaultName,
-  type FaultOf,
-  faultDescriptors,
-  type InverseName,
-} from '../../node-contract/fault.ts';
+import type { Fault, FaultNeeding, FaultOf } from '../../node-contract/fault.ts';
 
 export * from '../../node-contract/fault.ts';
-
-// The checkers cannot import the descriptors, so the compiler checks here that their part is complete. Only the types are
-// imported, so that `ftest --help` loads no checker.
-({}) as typeof faultConditions satisfies Record<DisruptionName, unknown>;
-({}) as typeof inverseConditions satisfies Record<InverseName, unknown>;
 
 /** A nemesis op that injects or undoes a fault. */
 export interface FaultOp extends Op {
@@ -34,19 +21,20 @@ export const isFaultOp = (op: Op): op is FaultOp => op.process === 'nemesis' && 
 export const faultOpsOf = (history: History): readonly FaultOp[] =>
   [...history.nemesisLines()].map((line) => history.op(line)).filter(isFaultOp);
 
-export const isClockFault = (f: FaultName): boolean => faultDescriptors.get(f)?.family === 'clock';
-
 export type OperateFault = FaultOf<'operate'>;
 
-export type ConnectionFault = FaultOf<'lose-response' | 'reset-connection'>;
+export type SimulatedConnectionFault = FaultOf<FaultNeeding<'connections'> & FaultNeeding<'simulator'>>;
+
+/** A fault on connections that real proxies can inject too. */
+export type ConnectionFault = Exclude<FaultOf<FaultNeeding<'connections'>>, SimulatedConnectionFault>;
 
 /** The number of connections that each kind of injected `ConnectionFault` has affected. */
 export type ConnectionHits = Readonly<Record<string, number>>;
 
 /** A fault that waits for a system call. */
-export type CallFault = FaultOf<'stall' | 'fail-call'>;
+export type CallFault = FaultOf<FaultNeeding<'failpoints'>>;
 
-export type FileDamage = FaultOf<'truncate' | 'bitflip'>;
+export type FileDamage = FaultOf<FaultNeeding<'files'>>;
 
 /** The damage done to one file. */
 export type DamagedFile = {

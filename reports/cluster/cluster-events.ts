@@ -8,7 +8,7 @@ import { type ProgramStep, shortened } from '../../harness/recording/program-ste
 import type { NodeChange, NodeExit } from '../../harness/results/execution.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { maskCredentials } from '../../harness/secrets/secrets.ts';
-import { faultOpsOf, inverses } from '../../harness/spec/fault.ts';
+import { faultDescriptors, faultOpsOf } from '../../harness/spec/fault.ts';
 import { truncate } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import { type FaultWindow, readFaults } from '../explain/fault-windows.ts';
@@ -54,13 +54,11 @@ function opEvents({ headline, checkers }: TracedResults, history: History): read
   }));
 }
 
-/** These may be over long before their inverse. */
-const endingUnseen: readonly string[] = ['upgrade', 'fail-call', 'operate'];
-
 /** The end of a crash is left to the restarts of its nodes. */
 function faultEvents({ f, label, detail, startNs, endNs, healed, isInterrupted }: FaultWindow): readonly Event[] {
   const start: Event = { kind: 'fault', atNs: startNs, text: detail === '' ? label : `${label}: ${detail}` };
-  const hasEnd = healed && !isInterrupted && !endingUnseen.includes(f) && !inverses.start?.some((crash) => crash === f);
+  const descriptor = faultDescriptors.get(f);
+  const hasEnd = healed && !isInterrupted && !descriptor?.endsUnseen && descriptor?.inverse !== 'start';
   return hasEnd ? [start, { kind: 'heal', atNs: endNs, text: `${label} ends` }] : [start];
 }
 

@@ -3,7 +3,7 @@
 import type { Test } from '../../harness/parts/test.ts';
 import type { NodeEvent } from '../../harness/recording/node-event.ts';
 import type { Headline, Results } from '../../harness/results/results.ts';
-import { beginsFault, faultOpsOf } from '../../harness/spec/fault.ts';
+import { beginsFault, faultOpsOf, powerFailures } from '../../harness/spec/fault.ts';
 import type { History } from '../../history/history.ts';
 import { clusterTraceOf } from './cluster-events.ts';
 import { describeLastFailures } from './last-failures.ts';
@@ -21,7 +21,7 @@ export function weakerGuaranteeOf(system: Test['system']): string {
 /** Names the line of a cluster file that rules out power failures, if the run had one. */
 function withoutPowerFailures({ system }: Test, { faults }: Results): Pick<Headline, 'weakerGuarantee'> {
   const file = system.kind === 'server' ? system.clusterFile : undefined;
-  if (file === undefined || !('lose-unfsynced' in faults || 'torn-write' in faults)) return {};
+  if (file === undefined || !powerFailures.some((f) => f in faults)) return {};
   return { weakerGuarantee: `If the server does not sync its files by design, add "survives: kills" to ${file}.` };
 }
 

@@ -3,9 +3,8 @@
 const describeStall = (call: string): string =>
   `one thread waits ${call.startsWith(codePrefix) ? `in ${call.slice(codePrefix.length)}` : `before ${call}`}`;
 
-import { armsFailpoint } from '../../checkers/properties/fault-conditions.ts';
 import { codePrefix } from '../../harness/recording/code-places.ts';
-import { type CallHit, inverses, type Link } from '../../harness/spec/fault.ts';
+import { armsFailpoint, type CallHit, instantCrashes, inverses, type Link } from '../../harness/spec/fault.ts';
 import { displayList, displayMs } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { nsPerMs } from '../../history/time-units.ts';
@@ -231,7 +230,7 @@ export class FaultTracker {
   #replaceFailpoints(hits: readonly CallHit[], { time, index }: Op): void {
     const armed = this.#open.filter(({ f }) => armsFailpoint(f));
     this.#open = this.#open.filter((open) => !armed.includes(open));
-    const crashes = [...this.#ended, ...this.#open].filter(({ f }) => f === 'kill' || f === 'lose-unfsynced');
+    const crashes = [...this.#ended, ...this.#open].filter(({ f }) => instantCrashes.includes(f));
     for (const { f, node, call, atNs, timeMs = 0, error } of hits) {
       const crashesNs = crashes.flatMap(({ nodes, startNs }) =>
         nodes.includes(node) && startNs >= atNs ? startNs : [],

@@ -6,7 +6,7 @@ import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { summaryOfJsonLog } from '../../harness/recording/log-kinds.ts';
 import { lostFileSteps } from '../../harness/recording/lost-file-steps.ts';
 import { noteOf, type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
-import { isFaultOp } from '../../harness/spec/fault.ts';
+import { instantCrashes, isFaultOp } from '../../harness/spec/fault.ts';
 import { displayTime, truncate } from '../../history/display.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { handshake, noiseIn, readableStep } from './program-noise.ts';
@@ -77,7 +77,7 @@ function crashedStepsOf(steps: readonly ProgramStep[], history: Lines): Readonly
       const op = history.op(line);
       if (op.time < sentNs) break;
       const fault = isFaultOp(op) ? op.value : undefined;
-      const isCrash = fault?.f === 'kill' || fault?.f === 'lose-unfsynced';
+      const isCrash = fault !== undefined && 'nodes' in fault && instantCrashes.includes(fault.f);
       if (isCrash && fault.nodes.includes(from)) lastByCrash.set(line, step);
     }
   }

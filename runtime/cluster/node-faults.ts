@@ -1,7 +1,14 @@
 /** Injects node faults in real time, for both processes and containers. */
 
 import { setTimeout as wait } from 'node:timers/promises';
-import type { CallFault, CallHit, DamagedFile, Fault, FileDamage } from '../../harness/spec/fault.ts';
+import {
+  type CallFault,
+  type CallHit,
+  type DamagedFile,
+  type Fault,
+  type FileDamage,
+  hasNeed,
+} from '../../harness/spec/fault.ts';
 import type { DiskFault } from '../disk/faulty-disk.ts';
 import { damageRecord } from '../disk/file-damage.ts';
 import type { ClockChange } from '../host/clock.ts';
@@ -71,6 +78,8 @@ export async function injectIntoNodes(
     await Promise.all(ids.map((id) => action(nodeIn(nodes, id), id)));
     return fault;
   };
+  if (hasNeed(fault, 'failpoints'))
+    return { ...fault, nodes: await affected(fault.nodes, (node) => node.armFailpoint?.(fault)) };
   switch (fault.f) {
     case 'start':
       return { ...fault, nodes: await affected(fault.nodes, (node) => node.start(fault.waitMs)) };
@@ -80,9 +89,6 @@ export async function injectIntoNodes(
       return { ...fault, nodes: await affected(fault.nodes, (node) => node[fault.f]()) };
     case 'stop':
       return { ...fault, nodes: await affected(fault.nodes, (node) => node.stop?.(fault.waitMs ?? stopWaitMs)) };
-    case 'stall':
-    case 'fail-call':
-      return { ...fault, nodes: await affected(fault.nodes, (node) => node.armFailpoint?.(fault)) };
     case 'restore-calls': {
       const hits = await Promise.all([...nodes.values()].map((node) => node.restoreCalls?.() ?? []));
       return { ...fault, hits: hits.flat().sort((a, b) => a.atNs - b.atNs) };

@@ -2,7 +2,7 @@
 
 import type { ClusterView, NodeState } from '../../harness/generators/generator.ts';
 import type { Test } from '../../harness/parts/test.ts';
-import type { Fault } from '../../harness/spec/fault.ts';
+import { type Fault, hasNeed } from '../../harness/spec/fault.ts';
 import { isUpgrade, Versions } from '../rollout.ts';
 import { type FaultyNode, injectIntoNodes } from './node-faults.ts';
 import { nodeIn, primariesIn, type RealNode, stateIn } from './real-nodes.ts';
@@ -61,8 +61,7 @@ export abstract class RealCluster<Node extends RealNode<unknown> & FaultyNode> i
     }
     const done = await injectIntoNodes(fault, this.nodes);
     if (done === undefined) throw new Error(`cannot inject ${fault.f} into these nodes`);
-    if (done.f === 'truncate' || done.f === 'bitflip')
-      for (const id of done.nodes) nodeIn(this.nodes, id).diskHealth.record('damage');
+    if (hasNeed(done, 'files')) for (const id of done.nodes) nodeIn(this.nodes, id).diskHealth.record('damage');
     return done;
   }
 }

@@ -15,7 +15,7 @@ import type { Settle } from '../../harness/generators/settling.ts';
 import type { Test } from '../../harness/parts/test.ts';
 import type { ScenarioCounts } from '../../harness/results/activity.ts';
 import type { Completion } from '../../harness/run/interfaces.ts';
-import { type Fault, isFaultOp } from '../../harness/spec/fault.ts';
+import { type Fault, hasNeed, isFaultOp } from '../../harness/spec/fault.ts';
 import { withBothNames } from '../../harness/spec/former-names.ts';
 import type { Op } from '../../history/op.ts';
 import { LeaderWatch } from '../cluster/leaders/leader-watch.ts';
@@ -254,6 +254,12 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
   }
 
   async #inject(fault: Fault): Promise<Fault> {
+    if (hasNeed(fault, 'connections')) {
+      if (!hasNeed(fault, 'simulator')) await this.#proxies.disrupt(fault);
+      else if (this.#proxies.simulate === undefined) throw new Error(`real proxies cannot inject ${fault.f}`);
+      else this.#proxies.simulate(fault);
+      return fault;
+    }
     switch (fault.f) {
       case 'partition':
       case 'heal':
@@ -267,14 +273,6 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
         return fault;
       case 'delay':
         await this.#proxies.delay(fault.links, { timeMs: fault.timeMs, jitterMs: fault.jitterMs });
-        return fault;
-      case 'lose-response':
-      case 'reset-connection':
-        await this.#proxies.disrupt(fault);
-        return fault;
-      case 'delay-connection':
-        if (this.#proxies.delayConnections === undefined) throw new Error('these proxies cannot delay one connection');
-        this.#proxies.delayConnections(fault);
         return fault;
       case 'restore-packets': {
         await this.#network.restorePackets();

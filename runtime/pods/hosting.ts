@@ -7,10 +7,10 @@ import type {
   ConnectionFault,
   ConnectionHits,
   Fault,
-  FaultOf,
   Link,
   OperateFault,
   OperationCalls,
+  SimulatedConnectionFault,
 } from '../../harness/spec/fault.ts';
 import type { Op } from '../../history/op.ts';
 import type { NamedNode } from '../cluster/addresses.ts';
@@ -108,8 +108,8 @@ export interface Proxies {
   delay(links: readonly Link[], delay: Delay): Promise<void>;
   /** Applies a fault to the connections that each link's `from` opens to its `to`. */
   disrupt(fault: ConnectionFault): Promise<void>;
-  /** Present in the simulator. */
-  delayConnections?(fault: FaultOf<'delay-connection'>): void;
+  /** Applies a fault that real proxies do not support. Present in the simulator. */
+  simulate?(fault: SimulatedConnectionFault): void;
   /** Undoes the faults above. */
   restore(): Promise<ConnectionHits>;
   /** Gives a gate for holds to each connection that is opened from now on. */

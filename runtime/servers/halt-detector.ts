@@ -3,9 +3,8 @@
  * healthy disk throughout is never restarted, because that would hide a bug in its recovery.
  */
 
+import { diskErrors } from '../../harness/spec/fault.ts';
 import type { DiskFault } from '../disk/faulty-disk.ts';
-
-const faultsWithErrors: ReadonlySet<DiskFault['f']> = new Set(['eio', 'enospc', 'failed-fsync']);
 
 export class HaltDetector {
   readonly #pattern: RegExp | undefined;
@@ -32,7 +31,7 @@ export class HaltDetector {
 
   injected({ f }: DiskFault): void {
     if (f === 'restore-disks') this.#isDiskFailing = false;
-    if (!faultsWithErrors.has(f)) return;
+    if (!diskErrors.includes(f)) return;
     this.#isDiskFailing = true;
     this.#hadFailingDisk = true;
   }

@@ -16,9 +16,9 @@ import { type RegisteredSystem, withKind } from '../../harness/systems/target-ki
 import { completeCluster } from '../../harness/systems/validate-cluster.ts';
 import { completeTarget } from '../../harness/systems/validate-target.ts';
 import { freePorts } from '../real/loopback/free-ports.ts';
+import { programRefusalOf } from '../refusals.ts';
 import { acceptsConnections } from '../servers/accepts-connections.ts';
 import { executePrograms } from '../sim/hosting/execute.ts';
-import { programRefusalOf } from '../sim/hosting/refusals.ts';
 import { runAs } from '../sim/machine/running.ts';
 import { puppetService } from './puppet.ts';
 import type { ServerSettings } from './puppet-server.ts';

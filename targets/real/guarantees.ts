@@ -28,7 +28,7 @@ export const guaranteeing = (terms: Terms, ...properties: readonly string[]): re
 
 /** Omits the faults that others cover, so that a target that removes `pause` from a list also removes `stall`. */
 export const broadFaultsWhere: typeof faultsWhere = (matches) =>
-  faultsWhere((fault) => fault.coveredBy === undefined && matches(fault));
+  faultsWhere((fault) => fault.coveredBy.length === 0 && matches(fault));
 
 export const networkFaults = broadFaultsWhere(({ family }) => family === 'partition' || family === 'packet');
 

@@ -2,6 +2,7 @@
 
 import { type SiteVisit, triggerLeadNs } from '../../../harness/recording/io-sites.ts';
 import { secondsOf, type TimedFault } from '../../../harness/schedule/fault-syntax.ts';
+import { instantCrashes } from '../../../harness/spec/fault.ts';
 import { nodeIdsOf, type TestSpec } from '../../../harness/spec/spec.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
 import { entriesOf, withFaultsUntil, withScheduleOf } from '../../space/site-schedules.ts';
@@ -29,7 +30,7 @@ export function nodesDownAt(injected: readonly TimedFault[], atNs: number): read
   const down = new Set<string>();
   for (const { fault } of injected.filter(({ at }) => at <= atNs)) {
     if (fault.f === 'start') for (const node of fault.nodes) down.delete(node);
-    if (fault.f === 'kill' || fault.f === 'lose-unfsynced') for (const node of fault.nodes) down.add(node);
+    if ('nodes' in fault && instantCrashes.includes(fault.f)) for (const node of fault.nodes) down.add(node);
   }
   return [...down];
 }

@@ -48,9 +48,9 @@ export class EpisodeScript {
     }
     // A single call needs no inverse, which would only cancel a slow one.
     if (entry.fault.f === 'operate' && entry.fault.everyMs === 0) return;
-    const { inverse, stops } = faultDescriptors.get(f)!;
+    const { inverse, stops, condition } = faultDescriptors.get(f)!;
     this.#inverses.add(inverse);
-    this.#needsRecovery ||= stops === true || ['partition', 'remove', 'fail-call'].includes(f);
+    this.#needsRecovery ||= stops !== false || condition === 'cut' || condition === 'shrunk';
   }
 
   /** Starts a burst, and returns its length. */

@@ -4,6 +4,7 @@
  */
 
 import type { OptionField } from '../../../harness/options/spec-options.ts';
+import { faultDescriptors } from '../../../harness/spec/fault.ts';
 import type { Random } from '../../../harness/support/random.ts';
 import { allowedNemesesOf, type SearchSpace } from '../../space/settings.ts';
 
@@ -124,7 +125,7 @@ function chooseSubsets(random: Random, all: Ingredients, main: readonly Outage[]
   return countOf(chosen) > 0 || countOf({ ...all, outages: main }) === 0 ? chosen : chooseSubsets(random, all, main);
 }
 
-export const isCrash = (outage: Outage): boolean => ['kill', 'lose-unfsynced', 'stop'].includes(outage);
+export const isCrash = (outage: Outage): boolean => faultDescriptors.get(outage)?.condition === 'down';
 
 /** A node that keeps its memory returns with outdated beliefs, which matters most if it was the leader. */
 function chooseVictims(random: Random, { outages }: Ingredients, hasLeader: boolean): Mix['victims'] {

@@ -10,9 +10,8 @@ import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
 import { firstPlan, plansOf } from '../../../harness/systems/validate-target.ts';
 import { diskFaults } from '../../disk/node-disk.ts';
 import { faketimePackage, findLibfaketime } from '../../installed.ts';
-import { needsProxy, nonServerRefusals, undeclaredRefusal } from '../../refusals.ts';
+import { impossibleFaults, needsProxy, nonServerRefusals, undeclaredRefusal } from '../../refusals.ts';
 import { missingDiskPrerequisite } from '../fuse-disk/prerequisites.ts';
-import { impossibleFaults } from './impossible-faults.ts';
 import { type Kernel, kernelRefusal, missingFeature } from './kernel.ts';
 
 const thirdPartyClockReason =

@@ -8,16 +8,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Execution } from '../../../harness/results/execution.ts';
 import type { Session } from '../../../harness/run/interfaces.ts';
-import { type FaultName, faultsWhere } from '../../../harness/spec/fault.ts';
+import { type FaultName, faultsWhere, isClockFault } from '../../../harness/spec/fault.ts';
 import type { ServerDefinition } from '../../../harness/systems/server-definition.ts';
 import type { OfKind } from '../../../harness/systems/target-kind.ts';
 import { Observer } from '../../cluster/observer.ts';
 import { diskFaults } from '../../disk/node-disk.ts';
 import { Reaper } from '../../os/reaper.ts';
 import { PodCluster } from '../../pods/cluster.ts';
-import { undeclaredRefusal } from '../../refusals.ts';
+import { impossibleFaults, undeclaredRefusal } from '../../refusals.ts';
 import { SystemNodes } from '../../servers/system-nodes.ts';
-import { impossibleFaults } from '../kernel-pods/impossible-faults.ts';
 import { runOn } from '../kernel-pods/run.ts';
 import { fixedPortsRefusal } from './fixed-ports.ts';
 import { LoopbackMachine } from './machine.ts';
@@ -52,7 +51,6 @@ export async function executeOnLoopback(session: Session, system: ServerDefiniti
   }
 }
 
-const clockFaults: readonly FaultName[] = faultsWhere(({ family }) => family === 'clock');
 const networkFaults: readonly FaultName[] = faultsWhere(({ family }) => family === 'partition' || family === 'packet');
 
 /** Returns the reason why a fault cannot be injected, or undefined if it can. */
@@ -61,6 +59,6 @@ export function loopbackRefusalOf(fault: FaultName, system: OfKind<'server'>): s
   const advice = system.fixedPorts ? 'use --runtime sim' : 'use --runtime namespace or docker';
   if (diskFaults.has(fault)) return `plain processes share this machine's disk: ${advice}`;
   if (fault === 'rate') return `plain processes share this machine's network: ${advice}`;
-  if (clockFaults.includes(fault)) return `plain processes share this machine's clock: ${advice}`;
+  if (isClockFault(fault)) return `plain processes share this machine's clock: ${advice}`;
   return impossibleFaults[fault] ?? undeclaredRefusal(fault, system);
 }

@@ -7,12 +7,12 @@ import type { TriggeredNode } from '../../../harness/generators/generator.ts';
 import type { Test } from '../../../harness/parts/test.ts';
 import { nodeSystemOf } from '../../../harness/parts/test.ts';
 import type { Completion } from '../../../harness/run/interfaces.ts';
-import { beginsFault, type Fault } from '../../../harness/spec/fault.ts';
+import { beginsFault, type Fault, faultsNeeding } from '../../../harness/spec/fault.ts';
 import { type Random, randomStream } from '../../../harness/support/random.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
 import type { Message } from '../../../node-contract/message.ts';
 import { isMembershipFault, Operator } from '../../operator.ts';
-import { type Refusals, stateMachineRefusals } from '../../refusals.ts';
+import { type Refusals, refusing, stateMachineRefusals } from '../../refusals.ts';
 import { type UpgradeFault, Versions } from '../../rollout.ts';
 import { eventKinds, type SimulatedCluster } from './events.ts';
 import type { Network } from './network.ts';
@@ -31,8 +31,7 @@ const operatorEveryNs = 20 * nsPerMs;
 const upgradeEveryNs = 1000 * nsPerMs;
 
 export const refusals: Refusals = {
-  truncate: 'the simulated disk has no files; use misdirect to damage its records',
-  bitflip: 'the simulated disk has no files; use misdirect to damage its records',
+  ...refusing(faultsNeeding('files'), 'the simulated disk has no files; use misdirect to damage its records'),
   'any-order': 'the timed simulator cannot step nodes in any order',
   ...stateMachineRefusals,
 };

@@ -1,4 +1,4 @@
-import { type FaultName, faultsWhere } from '../../../node-contract/fault.ts';
+import { type FaultName, faultsWhere, needsServers } from '../../../node-contract/fault.ts';
 import { systemOf } from '../../shared/disk-fault-handling.ts';
 import { forService } from '../../shared/machines/index.ts';
 import { commitTriggers } from '../two-phase-commit/commit-trace.ts';
@@ -10,7 +10,7 @@ import { ThreePhaseCommit } from './three-phase-commit.ts';
 
 /** The faults that do not delay anything beyond the protocol's timeouts. */
 const toleratedFaults: readonly FaultName[] = [
-  ...faultsWhere(({ stops, loses, serversOnly }) => stops && loses !== undefined && !serversOnly),
+  ...faultsWhere((fault) => fault.stops && fault.loses !== 'nothing' && !needsServers(fault)),
   'bump',
   'duplicate',
   'reorder',

@@ -1,7 +1,7 @@
 /** Fires the triggers of I/O sites. A crash can also land between the synchronous file operations of one event, or between two system calls. */
 
 import type { Completion } from '../../../../harness/run/interfaces.ts';
-import { beginsFault, isFaultOp } from '../../../../harness/spec/fault.ts';
+import { beginsFault, instantCrashes, isFaultOp } from '../../../../harness/spec/fault.ts';
 import type { Op } from '../../../../history/op.ts';
 import type { Triggers } from '../../../cluster/triggers.ts';
 import { NativeProgram } from '../../linux/program.ts';
@@ -11,7 +11,7 @@ import { Program } from '../../nodejs/programs/program.ts';
 import type { OpenVisit } from './site-watcher.ts';
 
 const crashes = (op: Op, node: string): boolean =>
-  isFaultOp(op) && (op.value.f === 'kill' || op.value.f === 'lose-unfsynced') && op.value.nodes.includes(node);
+  isFaultOp(op) && instantCrashes.includes(op.f) && 'nodes' in op.value && op.value.nodes.includes(node);
 
 export function siteTriggersOf(triggers: Triggers) {
   /** Set while the nemeses react in the middle of a program's event. */

@@ -234,7 +234,7 @@ describe('delay-connection', () => {
   const slow =
     (fields) =>
     ({ links }) =>
-      links.delayConnections({
+      links.simulate({
         f: 'delay-connection',
         links: there,
         timeMs: 1000,

@@ -5,7 +5,14 @@
  * turns partitions and loss into retransmissions (connection.ts), and UDP loses the datagram. A client's links and the
  * loopback interface are never affected.
  */
-import type { ConnectionFault, ConnectionHits, FaultOf, Link } from '../../../../harness/spec/fault.ts';
+import type {
+  ConnectionFault,
+  ConnectionHits,
+  FaultNeeding,
+  FaultOf,
+  Link,
+  SimulatedConnectionFault,
+} from '../../../../harness/spec/fault.ts';
 import type { Random } from '../../../../harness/support/random.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { GateControl, GateOptions } from '../../../holds/gates.ts';
@@ -178,7 +185,7 @@ export class Links implements PodNetwork, Proxies {
     return links.get(to) as OneWayLink;
   }
 
-  countHit(f: ConnectionFault['f'] | 'delay-connection'): void {
+  countHit(f: FaultNeeding<'connections'>): void {
     this.#hits[f] = (this.#hits[f] ?? 0) + 1;
   }
 
@@ -214,7 +221,7 @@ export class Links implements PodNetwork, Proxies {
     }
   }
 
-  delayConnections(fault: FaultOf<'delay-connection'>): void {
+  simulate(fault: SimulatedConnectionFault): void {
     this.#hits[fault.f] ??= 0;
     const links = [...new Set(this.#lookUp(fault.links))];
     const delay = new ConnectionDelay(fault, () => this.countHit(fault.f));
