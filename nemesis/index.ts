@@ -15,30 +15,33 @@ import { partitionNemesis } from './partition.ts';
 import { slowNemesis } from './slow.ts';
 import { upgradeNemesis } from './upgrade.ts';
 
+/** No custom nemesis may have the name of one of these. */
+export const reservedNemeses: readonly Nemesis[] = [
+  partitionNemesis,
+  packetNemesis,
+  killNemesis,
+  pauseNemesis,
+  clockNemesis,
+  duplicateNemesis,
+  reorderNemesis,
+  corruptNemesis,
+  rateNemesis,
+  holdNemesis,
+  ...connectionNemeses,
+  slowNemesis,
+  ...singleProcessNemeses,
+  strobeNemesis,
+  membershipNemesis,
+  operationNemesis,
+  upgradeNemesis,
+  ...diskNemeses,
+  ...fileDamageNemeses,
+  anyOrderNemesis,
+];
+
+/** A config may already use a later name, so its nemesis replaces the built-in one. Append new ones, because seeds depend on the order. */
+const laterNemeses = [slowConnectionNemesis, ...failpointNemeses, stopNemesis];
+
 export const nemeses: ReadonlyMap<string, Nemesis> = new Map(
-  [
-    partitionNemesis,
-    packetNemesis,
-    killNemesis,
-    pauseNemesis,
-    clockNemesis,
-    duplicateNemesis,
-    reorderNemesis,
-    corruptNemesis,
-    rateNemesis,
-    holdNemesis,
-    ...connectionNemeses,
-    slowNemesis,
-    ...singleProcessNemeses,
-    strobeNemesis,
-    membershipNemesis,
-    operationNemesis,
-    upgradeNemesis,
-    ...diskNemeses,
-    ...fileDamageNemeses,
-    anyOrderNemesis,
-    slowConnectionNemesis,
-    ...failpointNemeses,
-    stopNemesis,
-  ].map((nemesis) => [nemesis.name, nemesis]),
+  [...reservedNemeses, ...laterNemeses].map((nemesis) => [nemesis.name, nemesis]),
 );

@@ -12,7 +12,7 @@ import type { AnySystem } from '../../harness/systems/server-definition.ts';
 import type { ClusterDefinition } from '../../harness/systems/validate-cluster.ts';
 import type { TargetDefinition } from '../../harness/systems/validate-target.ts';
 import { checkableWorkloads } from '../../history-check/workloads.ts';
-import { nemeses as knownNemeses } from '../../nemesis/index.ts';
+import { reservedNemeses } from '../../nemesis/index.ts';
 import { services } from '../../node-contract/services/index.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';
 import { workloads as knownWorkloads } from '../../workloads/index.ts';
@@ -60,7 +60,13 @@ export function defineConfig(config: Config): Required<Omit<Config, 'secrets'>> 
     ...knownWorkloads.keys(),
     ...checkableWorkloads.keys(),
   ]);
-  checkParts('nemesis', 'defineNemesis', 'create', nemeses, [...knownNemeses.keys()]);
+  checkParts(
+    'nemesis',
+    'defineNemesis',
+    'create',
+    nemeses,
+    reservedNemeses.map(({ name }) => name),
+  );
   checkParts('model', 'defineModel', 'compile', models, [
     ...checkableWorkloads.keys(),
     ...workloads.map(({ name }) => name),

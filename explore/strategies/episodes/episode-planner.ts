@@ -10,7 +10,7 @@ import type { Place } from '../../corpus/site-catalog.ts';
 import { EpisodeScript } from './episode-script.ts';
 import { type EpisodeStage, logUniform } from './episode-stage.ts';
 import { chooseFailpoints } from './failpoints.ts';
-import { type Disturbance, isCrash, type Mix, type Outage } from './mix.ts';
+import { disturbanceEntryOf, isCrash, type Mix, type Outage } from './mix.ts';
 
 /** The shortest windows. A node that returns must first reconnect. */
 const windowsMs = { plain: 120, afterOutage: 400 };
@@ -46,7 +46,7 @@ class EpisodePlanner {
     const { latencyMs, peers, hasChecks } = this.#stage;
     // These see the result of the previous episode before a write can change it.
     if (hasChecks) script.wait(script.send({ count: peers.length, kind: 'reads', everyMs: 1 }) + latencyMs);
-    if (disturbances.length > 0) script.add(this.#entryOf(random.pick(disturbances)));
+    if (disturbances.length > 0) script.add(disturbanceEntryOf(random, this.#stage, random.pick(disturbances)));
     this.#burst({ kind: random.pick(['ops', 'writes']) });
     if (isQuiet) this.#awaitReplies();
     if (this.#outage !== undefined) {
@@ -82,20 +82,6 @@ class EpisodePlanner {
 
   #awaitReplies(): void {
     this.#script.wait(4 * this.#stage.latencyMs);
-  }
-
-  #entryOf(disturbance: Disturbance): string {
-    const random = this.#random;
-    const [node, other] = random.shuffle(this.#stage.nodes);
-    const ms = logUniform(random, 10, this.#stage.phaseMs);
-    const entries: Record<Disturbance, string> = {
-      'slow-connection': `delay-connection ${node} ${random.pick([0, 50])} % by ${ms} ms seed ${random.below(1000)}`,
-      delay: `delay ${node}>${other} by ${ms} ms`,
-      reset: `reset-connection ${node} ${random.pick([0, 20])} %`,
-      clock: `bump ${node} ${random.pick(['+', '-'])}${logUniform(random, 100, 100_000)} ms`,
-      'slow-disk': `slow-disk ${node} ${logUniform(random, 4, 100)} times`,
-    };
-    return entries[disturbance];
   }
 
   #outageEntryOf(outage: Outage, node: string): string {

@@ -7,6 +7,7 @@ import type { OptionField } from '../../../harness/options/spec-options.ts';
 import { faultDescriptors } from '../../../harness/spec/fault.ts';
 import type { Random } from '../../../harness/support/random.ts';
 import { allowedNemesesOf, type SearchSpace } from '../../space/settings.ts';
+import { type EpisodeStage, logUniform } from './episode-stage.ts';
 
 interface Ingredient {
   readonly nemeses: readonly string[];
@@ -43,9 +44,23 @@ const disturbances = {
   'slow-disk': { nemeses: ['slow-disk'], needsDiskModel: true },
 } satisfies Record<string, Ingredient>;
 
+/** Returns the entry of an episode that begins a disturbance. */
+export function disturbanceEntryOf(random: Random, { nodes, phaseMs }: EpisodeStage, disturbance: Disturbance): string {
+  const [node, other] = random.shuffle(nodes);
+  const ms = logUniform(random, 10, phaseMs);
+  const entries: Record<Disturbance, string> = {
+    'slow-connection': `delay-connection ${node} ${random.pick([0, 50])} % by ${ms} ms seed ${random.below(1000)}`,
+    delay: `delay ${node}>${other} by ${ms} ms`,
+    reset: `reset-connection ${node} ${random.pick([0, 20])} %`,
+    clock: `bump ${node} ${random.pick(['+', '-'])}${logUniform(random, 100, 100_000)} ms`,
+    'slow-disk': `slow-disk ${node} ${logUniform(random, 4, 100)} times`,
+  };
+  return entries[disturbance];
+}
+
 export type Outage = keyof typeof outages;
 export type Failpoint = keyof typeof failpoints;
-export type Disturbance = keyof typeof disturbances;
+type Disturbance = keyof typeof disturbances;
 
 /** Lists hold the choices that each episode has. An entry that is repeated is likelier. */
 export interface Ingredients {
