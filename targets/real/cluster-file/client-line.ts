@@ -5,7 +5,7 @@ import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
 import { isPort } from '../../../harness/systems/validate-target.ts';
 import { fill } from './placeholders.ts';
 
-const clientKinds = ['http', 'resp', 'line', 'grpc', 'postgres', 'mysql', 'command'] as const;
+export const clientKinds = ['http', 'resp', 'line', 'grpc', 'postgres', 'mysql', 'command'] as const;
 
 export type ClientKind = (typeof clientKinds)[number];
 

@@ -1,7 +1,12 @@
 /** The table of a cluster file's keys. Its reader, its JSON Schema, and its reference derive from this. */
+
+import { displayList } from '../../../history/display.ts';
+import { clientKinds } from './client-line.ts';
 import type { ClusterSettings, RoleSettings } from './settings.ts';
 
 export const clusterFileVersion = 1;
+
+const quotedClientKinds = clientKinds.map((kind) => `\`${kind}\``);
 
 export type KeyType =
   | 'text'
@@ -47,7 +52,7 @@ export const clusterKeys: Keys<keyof ClusterSettings> = {
   tuning: [{ mappingOf: { listOf: 'count' } }, 'numbers that `explore` lowers, as `NAME: [DEFAULT, LOWEST]`'],
   options: [{ mappingOf: { listOf: 'text' } }, 'choices that `explore` tries, as `NAME: [DEFAULT, OTHER]`'],
   startTime: ['text', 'the date at which simulated time starts'],
-  client: ['text', '`http`, `resp`, `line`, `grpc`, `postgres`, `mysql`, or `command`, and the port'],
+  client: ['text', `${displayList(quotedClientKinds, 'or')}, and the port`],
   write: ['text', 'the request that sets `{key}` to `{value}`, whether or not the key exists'],
   read: ['text', 'the request that returns the value of `{key}`'],
   cas: ['text', 'the request that changes `{key}` from `{expected}` to `{value}`'],

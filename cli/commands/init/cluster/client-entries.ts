@@ -1,5 +1,7 @@
 /** Chooses the client, the write, and the read of a cluster file. */
-import type { ClientKind } from '../../../../targets/real/cluster-file/client-line.ts';
+
+import { displayList } from '../../../../history/display.ts';
+import { type ClientKind, clientKinds } from '../../../../targets/real/cluster-file/client-line.ts';
 import { isSql } from '../../../../targets/real/cluster-file/promises.ts';
 import type { ProjectFiles } from '../project/files.ts';
 import type { Entry } from './draft.ts';
@@ -110,7 +112,7 @@ function withExamples(requests: readonly ShownRequest[], portsFor: PortFinder): 
     kind !== 'http' || method === 'PUT' || isWrite({ kind, words });
   const shown = requests.find((each) => each.port !== undefined && mayCarryData(each) && portsFor(each.port));
   const [write, read] = examples[shown?.kind ?? 'http']!;
-  const notes = ['The kinds are http, resp, line, grpc, postgres, mysql, and command.'];
+  const notes = [`The kinds are ${displayList(clientKinds)}.`];
   const client: Entry = shown
     ? clientEntry(shown, portsFor)
     : { key: 'client', example: `http ${portsFor(undefined) ?? 8080}`, notes };

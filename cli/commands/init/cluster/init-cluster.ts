@@ -3,7 +3,7 @@ import { asTyped } from '../../../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../../../harness/diagnostics/bad-input.ts';
 import { clusterFileName } from '../../../../harness/spec/cluster-file-name.ts';
 import { displayList, displayText } from '../../../../history/display.ts';
-import { parseClientLine } from '../../../../targets/real/cluster-file/client-line.ts';
+import { clientKinds, parseClientLine } from '../../../../targets/real/cluster-file/client-line.ts';
 import { hasPlaceholder } from '../../../../targets/real/cluster-file/placeholders.ts';
 import { isSql } from '../../../../targets/real/cluster-file/promises.ts';
 import { indented } from '../../../terminal/layout.ts';
@@ -18,7 +18,7 @@ import type { ClusterDraft } from './recognize-cluster.ts';
 
 const questions: Partial<Record<Entry['key'], string>> = {
   start: 'Which command starts a node?',
-  client: 'Which client (http, resp, line, grpc, postgres, mysql, or command), and which port?',
+  client: `Which client (${displayList(clientKinds, 'or')}), and which port?`,
   write: 'Which request writes {value} to {key}?',
   read: 'Which request reads {key}?',
 };
