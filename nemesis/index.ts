@@ -15,8 +15,7 @@ import { partitionNemesis } from './partition.ts';
 import { slowNemesis } from './slow.ts';
 import { upgradeNemesis } from './upgrade.ts';
 
-/** No custom nemesis may have the name of one of these. */
-export const reservedNemeses: readonly Nemesis[] = [
+const firstNemeses = [
   partitionNemesis,
   packetNemesis,
   killNemesis,
@@ -39,9 +38,12 @@ export const reservedNemeses: readonly Nemesis[] = [
   anyOrderNemesis,
 ];
 
-/** A config may already use a later name, so its nemesis replaces the built-in one. Append new ones, because seeds depend on the order. */
+/** Seeds depend on the order, so append new nemeses. */
 const laterNemeses = [slowConnectionNemesis, ...failpointNemeses, stopNemesis];
 
+/** A custom nemesis may not have one of these names. It replaces a later nemesis, whose name it may have had first. */
+export const reservedNemesisNames = firstNemeses.map(({ name }) => name);
+
 export const nemeses: ReadonlyMap<string, Nemesis> = new Map(
-  [...reservedNemeses, ...laterNemeses].map((nemesis) => [nemesis.name, nemesis]),
+  [...firstNemeses, ...laterNemeses].map((nemesis) => [nemesis.name, nemesis]),
 );

@@ -312,12 +312,13 @@ export type ServerNeed = (typeof serverNeeds)[number];
 
 /**
  * Something that a target or a runtime must have to get a fault. Servers lack `messages`, because they use TCP streams. A
- * `packet-filter` drops packets silently, so that TCP has to retransmit them.
+ * `packet-filter` drops packets silently, so that TCP has to retransmit them. A `disk` lets ftest change the outcome of syncs.
  */
 export type Need =
   | ServerNeed
   | 'messages'
   | 'packet-filter'
+  | 'disk'
   | 'files'
   | 'membership'
   | 'simulator'
@@ -420,7 +421,7 @@ const slowdown = { ...benign, family: 'slowdown' } as const;
 const administration = { ...benign, family: 'administration' } as const;
 const oneProcess = { condition: 'lacking-process', needs: ['processes'], syntax: [processName, nodes] } as const;
 const failpoint = { inverse: 'restore-calls', condition: 'faulty-calls', needs: ['failpoints', 'simulator'] } as const;
-const disk = { ...benign, family: 'disk', inverse: 'restore-disks', needs: [], syntax: [nodes] } as const;
+const disk = { ...benign, family: 'disk', inverse: 'restore-disks', needs: ['disk'], syntax: [nodes] } as const;
 const diskError = { ...disk, condition: 'faulty-disk', loses: 'unsynced', stops: 'later' } as const;
 /** Damage to files is permanent. Its inverse is `start`, because the node resumes with the damaged files then. */
 const fileDamage = { ...disk, inverse: 'start', condition: 'damaged', needs: ['files'], alsoTests: ['crash'] } as const;

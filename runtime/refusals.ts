@@ -1,5 +1,5 @@
 /** The reasons for which runtimes refuse a fault. Most follow from the needs in its descriptor. */
-import { type FaultName, faultsNeeding } from '../harness/spec/fault.ts';
+import { type FaultName, faultsNeeding, type Need } from '../harness/spec/fault.ts';
 import type { TestedSystem } from '../harness/systems/target-kind.ts';
 import { firstPlan } from '../harness/systems/validate-target.ts';
 
@@ -9,54 +9,44 @@ export type Refusals = Readonly<Partial<Record<FaultName, string>>>;
 export const refusing = (faults: readonly FaultName[], reason: string): Refusals =>
   Object.fromEntries(faults.map((fault) => [fault, reason]));
 
-/** The faults on TCP connections. The nodes of state machines and programs exchange messages instead. */
-const connectionRefusals = refusing(
-  faultsNeeding('connections'),
-  'only third-party servers and stacks have TCP connections for this fault; state machines take --nemesis packet',
-);
+/** Refuses the faults that have one of these needs. If a fault has several, the last gives the reason. */
+export const lacking = (reasons: Partial<Record<Need, string>>): Refusals =>
+  Object.assign({}, ...Object.entries(reasons).map(([need, reason]) => refusing(faultsNeeding(need as Need), reason)));
 
-const callFaults = faultsNeeding('failpoints');
-const membershipFaults = faultsNeeding('membership');
-
-/** The faults on the connections, system calls, and signals of servers. */
+/** The faults on the connections, system calls, and signals of servers. State machines and programs exchange messages. */
 export const nonServerRefusals: Refusals = {
-  ...refusing(faultsNeeding('server'), 'only third-party servers and stacks support it'),
-  ...connectionRefusals,
-  ...refusing(
-    callFaults,
-    'only third-party servers and stacks have failpoints at system calls; use pause or a disk fault',
-  ),
+  ...lacking({
+    server: 'only third-party servers and stacks support it',
+    connections:
+      'only third-party servers and stacks have TCP connections for this fault; state machines take --nemesis packet',
+    failpoints: 'only third-party servers and stacks have failpoints at system calls; use pause or a disk fault',
+  }),
   stop: 'only third-party servers and stacks can be stopped gracefully; use kill',
 };
 
 /** Whether a server gets this fault from a proxy. */
-export const needsProxy = (fault: FaultName): boolean => fault === 'delay' || fault in connectionRefusals;
+export const needsProxy = (f: FaultName): boolean => f === 'delay' || faultsNeeding('connections').includes(f);
 
-const singleProcessRefusals = refusing(
-  faultsNeeding('processes'),
-  "this fault needs nodes with several processes: declare the processes in the target's plan",
-);
+const singleProcessRefusals = lacking({
+  processes: "this fault needs nodes with several processes: declare the processes in the target's plan",
+});
 
-export const operationRefusals = refusing(
-  faultsNeeding('operations'),
-  'only third-party servers can declare operations',
-);
+const operationRefusals = lacking({ operations: 'only third-party servers can declare operations' });
 
 /** The faults that need the simulator. */
 export const realTimeRefusals: Refusals = {
-  ...refusing(faultsNeeding('simulator'), 'only the simulator supports it; use --runtime sim'),
+  ...lacking({
+    simulator: 'only the simulator supports it; use --runtime sim',
+    failpoints: 'ftest intercepts system calls only in the simulator; use --runtime sim',
+    'simulated-state-machine': 'real nodes run in real time and cannot be stepped in any order; use the simulator',
+  }),
   'delay-connection': 'a single connection can be delayed only in the simulator; use --runtime sim',
-  ...refusing(callFaults, 'ftest intercepts system calls only in the simulator; use --runtime sim'),
   'ignored-fsync': 'a real disk does not ignore syncs; use the simulator',
-  ...refusing(
-    faultsNeeding('simulated-state-machine'),
-    'real nodes run in real time and cannot be stepped in any order; use the simulator',
-  ),
 };
 
 /** The faults that cannot be injected into real nodes that communicate over TCP. */
 export const impossibleFaults: Refusals = {
-  ...refusing(faultsNeeding('messages'), 'the nodes use TCP, which would hide it from them'),
+  ...lacking({ messages: 'the nodes use TCP, which would hide it from them' }),
   ...refusing(['hold', 'release'], 'the kernel can drop packets but cannot hold them; use the simulator'),
   ...realTimeRefusals,
 };
@@ -65,9 +55,8 @@ export const impossibleFaults: Refusals = {
 export const stateMachineRefusals: Refusals = { ...singleProcessRefusals, ...operationRefusals, ...nonServerRefusals };
 
 const contractReason = 'only state machines support it';
-const orderRefusals = refusing(faultsNeeding('simulated-state-machine'), contractReason);
-const maelstromRefusals: Refusals = { ...orderRefusals, ...nonServerRefusals };
-const serverRefusals: Refusals = { ...refusing(faultsNeeding('messages'), contractReason), ...orderRefusals };
+const maelstromRefusals: Refusals = { ...lacking({ 'simulated-state-machine': contractReason }), ...nonServerRefusals };
+const serverRefusals = lacking({ messages: contractReason, 'simulated-state-machine': contractReason });
 
 /** Returns the reason why a simulated program or server cannot get a fault. */
 export const programRefusalOf = (fault: FaultName, system: TestedSystem): string | undefined =>
@@ -80,7 +69,7 @@ export function undeclaredRefusal(fault: FaultName, system: TestedSystem | undef
     return isDeclared ? undefined : singleProcessRefusals[fault];
   }
   if (system === undefined) return undefined;
-  if (membershipFaults.includes(fault)) {
+  if (faultsNeeding('membership').includes(fault)) {
     const isDeclared = (system.kind === 'state-machine' || system.kind === 'server') && system.membership !== undefined;
     return isDeclared ? undefined : `${system.name} does not support membership changes`;
   }

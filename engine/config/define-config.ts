@@ -12,7 +12,7 @@ import type { AnySystem } from '../../harness/systems/server-definition.ts';
 import type { ClusterDefinition } from '../../harness/systems/validate-cluster.ts';
 import type { TargetDefinition } from '../../harness/systems/validate-target.ts';
 import { checkableWorkloads } from '../../history-check/workloads.ts';
-import { reservedNemeses } from '../../nemesis/index.ts';
+import { reservedNemesisNames } from '../../nemesis/index.ts';
 import { services } from '../../node-contract/services/index.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';
 import { workloads as knownWorkloads } from '../../workloads/index.ts';
@@ -60,13 +60,7 @@ export function defineConfig(config: Config): Required<Omit<Config, 'secrets'>> 
     ...knownWorkloads.keys(),
     ...checkableWorkloads.keys(),
   ]);
-  checkParts(
-    'nemesis',
-    'defineNemesis',
-    'create',
-    nemeses,
-    reservedNemeses.map(({ name }) => name),
-  );
+  checkParts('nemesis', 'defineNemesis', 'create', nemeses, reservedNemesisNames);
   checkParts('model', 'defineModel', 'compile', models, [
     ...checkableWorkloads.keys(),
     ...workloads.map(({ name }) => name),

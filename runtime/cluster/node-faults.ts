@@ -80,6 +80,12 @@ export async function injectIntoNodes(
   };
   if (hasNeed(fault, 'failpoints'))
     return { ...fault, nodes: await affected(fault.nodes, (node) => node.armFailpoint?.(fault)) };
+  if (hasNeed(fault, 'disk')) {
+    // The hosts of state machines cannot ignore syncs.
+    if (fault.f === 'ignored-fsync' && fault.nodes.some((id) => nodeIn(nodes, id).failPower === undefined))
+      return undefined;
+    return applyToAll(fault.nodes, (node) => node.failDisk?.(fault));
+  }
   switch (fault.f) {
     case 'start':
       return { ...fault, nodes: await affected(fault.nodes, (node) => node.start(fault.waitMs)) };
@@ -110,16 +116,6 @@ export async function injectIntoNodes(
       await affected(writing, failPower);
       return { ...fault, nodes: writing };
     }
-    case 'eio':
-    case 'enospc':
-    case 'failed-fsync':
-    case 'slow-disk':
-    case 'misdirect':
-      return applyToAll(fault.nodes, (node) => node.failDisk?.(fault));
-    case 'ignored-fsync':
-      // The hosts of state machines do not support this fault.
-      if (fault.nodes.some((id) => nodeIn(nodes, id).failPower === undefined)) return undefined;
-      return applyToAll(fault.nodes, (node) => node.failDisk?.(fault));
     case 'restore-disks':
       return applyToAll(all, async (node) => {
         await node.failDisk?.(fault);

@@ -1,7 +1,7 @@
 /** The interface through which faults reach a node's disk, whether it is simulated or a FUSE file system. */
 
 import type { Test } from '../../harness/parts/test.ts';
-import { diskErrors, type FaultName, inverses, powerFailures } from '../../harness/spec/fault.ts';
+import { diskErrors, type FaultName, faultsNeeding, powerFailures } from '../../harness/spec/fault.ts';
 import { hasTriggerOn } from '../../harness/systems/server-triggers.ts';
 import type { OnDiskEffect } from '../host/disk-effect.ts';
 import type { DiskFault } from './faulty-disk.ts';
@@ -30,11 +30,7 @@ export interface NodeDisk {
 }
 
 /** The faults that need the disk model when they are injected into a third-party system. */
-export const diskFaults: ReadonlySet<FaultName> = new Set([
-  ...inverses['restore-disks']!,
-  ...powerFailures,
-  'restore-disks',
-]);
+export const diskFaults: ReadonlySet<FaultName> = new Set([...faultsNeeding('disk'), ...powerFailures]);
 
 export const usesDiskModel = (f: FaultName): boolean => diskFaults.has(f) || diskErrors.includes(f);
 

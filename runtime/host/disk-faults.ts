@@ -11,14 +11,11 @@
 
 import { type FileHandle, open } from 'node:fs/promises';
 import { setTimeout as wait } from 'node:timers/promises';
-import type { Fault, FaultOf } from '../../harness/spec/fault.ts';
+import type { FaultNeeding, FaultOf } from '../../harness/spec/fault.ts';
 import type { SyncError } from '../../node-contract/node.ts';
 import type { OnDiskEffect } from './disk-effect.ts';
 
-export type DiskFault = Extract<
-  Fault,
-  { readonly f: 'eio' | 'enospc' | 'failed-fsync' | 'torn-write' | 'misdirect' | 'slow-disk' | 'restore-disks' }
->;
+export type DiskFault = FaultOf<Exclude<FaultNeeding<'disk'>, 'ignored-fsync'> | 'torn-write' | 'restore-disks'>;
 
 /** An injected error, with a `code` like that of a real file system error. */
 class DiskFailure extends Error {

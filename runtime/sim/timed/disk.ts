@@ -21,7 +21,7 @@
  * misdirected one, whose checksum does not match its position. A gap at the very end looks like the end of the journal.
  * No fault changes the data before a gap.
  */
-import type { FaultOf } from '../../../harness/spec/fault.ts';
+import type { FaultNeeding, FaultOf } from '../../../harness/spec/fault.ts';
 import type { Random } from '../../../harness/support/random.ts';
 import type { Durable, SyncError } from '../../../node-contract/node.ts';
 import { DurableImage, type Write } from '../../host/durable.ts';
@@ -134,7 +134,7 @@ export class Disk {
     this.#gap = undefined;
   }
 
-  inject(fault: FaultOf<'eio' | 'enospc' | 'failed-fsync' | 'slow-disk' | 'misdirect' | 'ignored-fsync'>): void {
+  inject(fault: FaultOf<FaultNeeding<'disk'>>): void {
     if (fault.f === 'eio') this.#failingPercent = fault.percent;
     else if (fault.f === 'enospc') this.#isFull = true;
     else if (fault.f === 'failed-fsync') this.#failsNextSync = true;

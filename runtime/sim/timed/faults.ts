@@ -7,12 +7,12 @@ import type { TriggeredNode } from '../../../harness/generators/generator.ts';
 import type { Test } from '../../../harness/parts/test.ts';
 import { nodeSystemOf } from '../../../harness/parts/test.ts';
 import type { Completion } from '../../../harness/run/interfaces.ts';
-import { beginsFault, type Fault, faultsNeeding } from '../../../harness/spec/fault.ts';
+import { beginsFault, type Fault, hasNeed } from '../../../harness/spec/fault.ts';
 import { type Random, randomStream } from '../../../harness/support/random.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
 import type { Message } from '../../../node-contract/message.ts';
 import { isMembershipFault, Operator } from '../../operator.ts';
-import { type Refusals, refusing, stateMachineRefusals } from '../../refusals.ts';
+import { lacking, type Refusals, stateMachineRefusals } from '../../refusals.ts';
 import { type UpgradeFault, Versions } from '../../rollout.ts';
 import { eventKinds, type SimulatedCluster } from './events.ts';
 import type { Network } from './network.ts';
@@ -31,7 +31,7 @@ const operatorEveryNs = 20 * nsPerMs;
 const upgradeEveryNs = 1000 * nsPerMs;
 
 export const refusals: Refusals = {
-  ...refusing(faultsNeeding('files'), 'the simulated disk has no files; use misdirect to damage its records'),
+  ...lacking({ files: 'the simulated disk has no files; use misdirect to damage its records' }),
   'any-order': 'the timed simulator cannot step nodes in any order',
   ...stateMachineRefusals,
 };
@@ -68,6 +68,10 @@ export class FaultInjector {
       this.#ensureOperator().apply(fault);
       return fault;
     }
+    if (hasNeed(fault, 'disk')) {
+      for (const id of fault.nodes) cluster.node(id).disk.inject(fault);
+      return fault;
+    }
     switch (fault.f) {
       case 'kill':
         return this.#applyTo(fault, (node) => this.#kill(node));
@@ -92,14 +96,6 @@ export class FaultInjector {
         return this.#applyTo(fault, (node) => this.#losePower(node));
       case 'torn-write':
         return this.#applyTo(fault, (node) => this.#tearWrite(node));
-      case 'eio':
-      case 'enospc':
-      case 'failed-fsync':
-      case 'slow-disk':
-      case 'misdirect':
-      case 'ignored-fsync':
-        for (const id of fault.nodes) cluster.node(id).disk.inject(fault);
-        return fault;
       case 'restore-disks':
         for (const node of cluster.nodes) node.restoreDisk();
         return fault;
