@@ -1,4 +1,4 @@
-/** Maps from a key to a list of items. */
+/** Groups, counts, and caches items in maps. */
 
 interface MapLike<Key, Item> {
   get(key: Key): Item | undefined;
@@ -17,6 +17,13 @@ export function groupBy<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) =>
   const groups = new Map<Key, Item[]>();
   for (const item of items) addTo(groups, keyOf(item), item);
   return groups;
+}
+
+/** Counts the occurrences of each item, in order of first appearance. */
+export function countEach<Item>(items: Iterable<Item>): Map<Item, number> {
+  const counts = new Map<Item, number>();
+  for (const item of items) counts.set(item, (counts.get(item) ?? 0) + 1);
+  return counts;
 }
 
 /** Returns the key's value, and first stores `create()` if there is none. */

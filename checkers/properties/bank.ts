@@ -18,7 +18,7 @@ import {
 } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
-import { addTo } from '../group-by.ts';
+import { addTo, countEach } from '../group-by.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
 import { Findings } from './findings.ts';
 import { fixedPointOf, fixedPointOne, formatFixedPoint } from './numbers.ts';
@@ -247,11 +247,8 @@ function summaryOf(errors: readonly RankedError[]): BankErrors {
 
 /** Returns the most frequent total. Ties go to the one that was read first. */
 function mostFrequentTotal(reads: readonly Balances[]): bigint {
-  const counts = new Map<bigint, number>();
-  for (const { total, entries } of reads) {
-    if (entries.some(([, balance]) => balance === null)) continue;
-    counts.set(total, (counts.get(total) ?? 0) + 1);
-  }
+  const complete = reads.filter(({ entries }) => entries.every(([, balance]) => balance !== null));
+  const counts = countEach(complete.map(({ total }) => total));
   let mostFrequent = 0n;
   for (const [total, count] of counts) if (count > (counts.get(mostFrequent) ?? 0)) mostFrequent = total;
   return mostFrequent;

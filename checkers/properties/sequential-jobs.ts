@@ -1,5 +1,6 @@
 /** Sequential reference implementations of the MapReduce jobs. */
 import { isArray, type Value, valueKey } from '../../history/value.ts';
+import { countEach } from '../group-by.ts';
 
 export type Pair = readonly [Value, Value];
 
@@ -20,11 +21,7 @@ function splitsByWord(splits: readonly (readonly Value[])[]): readonly (readonly
 const functions: Readonly<Record<string, (splits: readonly (readonly Value[])[]) => readonly Pair[]>> = {
   'word-count': (splits) => splitsByWord(splits).map(([word, occurrences]) => [word, occurrences.length]),
   'inverted-index': splitsByWord,
-  histogram(splits) {
-    const words = new Map<number, number>();
-    for (const [, { length }] of splitsByWord(splits)) words.set(length, (words.get(length) ?? 0) + 1);
-    return [...words];
-  },
+  histogram: (splits) => [...countEach(splitsByWord(splits).map(([, { length }]) => length))],
 };
 
 export const functionNames: readonly string[] = Object.keys(functions);

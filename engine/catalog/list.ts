@@ -1,5 +1,6 @@
 /** The catalog that `ftest list` prints: every name that the command line accepts, with its details. */
 
+import { groupBy } from '../../checkers/group-by.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { guaranteesByOption } from '../../harness/parts/guarantees.ts';
@@ -133,12 +134,8 @@ function toleratedFaults(workload: Workload, { name, services, guarantees }: Reg
 
 /** Groups guarantees by their faults, as in `linearizable, recovery under all faults`. */
 function guaranteesByFaults(guarantees: readonly Guarantee[]): readonly string[] {
-  const properties = new Map<string, string[]>();
-  for (const { property, under } of guarantees) {
-    const faults = formatFaults(under);
-    properties.set(faults, [...(properties.get(faults) ?? []), property]);
-  }
-  return [...properties].map(([faults, names]) => `${names.join(', ')} ${faults}`);
+  const groups = groupBy(guarantees, ({ under }) => formatFaults(under));
+  return [...groups].map(([faults, group]) => `${group.map(({ property }) => property).join(', ')} ${faults}`);
 }
 
 /** The option values that weaken a reference target's guarantees, each with the weaker guarantees and the reason. */

@@ -1,5 +1,6 @@
 /** Coverage features: strings that describe what a run reached. Runs with the same features count as equivalent. */
 
+import { getOrInsert } from '../../checkers/group-by.ts';
 import type { NodeChange } from '../../harness/results/execution.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { beginsFault } from '../../harness/spec/fault.ts';
@@ -56,13 +57,10 @@ export class CoverageFeatures {
 
   #roleOf({ role, primary }: NodeChange): Role {
     const seen = primary ? this.#primaryRoles : this.#otherRoles;
-    let found = seen.get(role);
-    if (found === undefined) {
+    return getOrInsert(seen, role, () => {
       const name = primary ? `${role}!` : role;
-      found = { name, number: randomStream(0, name).uint32() | 0 };
-      seen.set(role, found);
-    }
-    return found;
+      return { name, number: randomStream(0, name).uint32() | 0 };
+    });
   }
 }
 

@@ -3,6 +3,7 @@
  * enough, or a kill of three nodes where one is, and the trace would then blame too much.
  */
 
+import { countEach } from '../../checkers/group-by.ts';
 import { readTimedFault, type TimedFault, writeTimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { readTimedStep, type Step, type TimedStep, writeTimedStep } from '../../harness/schedule/step-syntax.ts';
 import { beginsFault, type Fault, type FaultOf, powerFailures } from '../../harness/spec/fault.ts';
@@ -112,8 +113,7 @@ function withoutOneNode(byNode: Readonly<Record<string, number>>): readonly Read
  * first. They are spread over the whole run, so removing them in chunks would take an attempt for each.
  */
 export function kindsOfSteps(spec: TestSpec): readonly string[] {
-  const counts = new Map<string, number>();
-  for (const kind of kindsIn(spec)) counts.set(kind, (counts.get(kind) ?? 0) + 1);
+  const counts = countEach(kindsIn(spec));
   return [...counts].sort(([, a], [, b]) => b - a).flatMap(([kind, count]) => (count > 1 ? [kind] : []));
 }
 

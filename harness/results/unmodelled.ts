@@ -1,3 +1,5 @@
+import { groupBy } from '../../checkers/group-by.ts';
+
 /** An option, flag, or file that a simulated program used, and that is neither modelled nor known to be harmless. */
 export interface UnmodelledFeature {
   readonly node: string;
@@ -34,13 +36,8 @@ export function describeUse({ feature, error }: UnmodelledFeature): string {
 
 /** Returns one warning for each feature, which names all of its users. */
 export function describeUnmodelled(features: readonly UnmodelledFeature[] = []): readonly string[] {
-  const usersByPredicate = new Map<string, string[]>();
-  for (const use of features) {
-    const { node, process } = use;
-    const predicate = describeUse(use);
-    usersByPredicate.set(predicate, [...(usersByPredicate.get(predicate) ?? []), `${process} on ${node}`]);
-  }
-  return [...usersByPredicate].map(
-    ([predicate, users]) => `${users.sort().join(', ')} ${predicate}. Use a real runtime if the test depends on it.`,
-  );
+  return [...groupBy(features, describeUse)].map(([predicate, uses]) => {
+    const users = uses.map(({ node, process }) => `${process} on ${node}`);
+    return `${users.sort().join(', ')} ${predicate}. Use a real runtime if the test depends on it.`;
+  });
 }

@@ -3,13 +3,12 @@
  * clients reconnect after a fault.
  */
 import { createSecureContext, type SecureContext } from 'node:tls';
+import { getOrInsert } from '../../checkers/group-by.ts';
 import type { Credentials } from './tls.ts';
 
 const contexts = new WeakMap<Credentials, SecureContext>();
 
 /** Returns options for `tls.connect`, or for a driver that forwards its options to it. */
 export function secureOptions(credentials: Credentials): { readonly secureContext: SecureContext } {
-  const secureContext = contexts.get(credentials) ?? createSecureContext(credentials);
-  contexts.set(credentials, secureContext);
-  return { secureContext };
+  return { secureContext: getOrInsert(contexts, credentials, () => createSecureContext(credentials)) };
 }

@@ -1,8 +1,7 @@
 /** Puts changes into a form that does not depend on generated values, or on the order of fields. */
 
-import type { Json } from '../../application/values/exact-json.ts';
-import { parseJson } from '../../application/values/exact-json.ts';
-import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
+import { type Json, parseJson } from '../../application/values/exact-json.ts';
+import { countEach, getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { includesRow } from './background-rows.ts';
 import { type DataRules, matcherOf } from './generated-values.ts';
 import type { Change, Effects, Row, RunContext } from './outcome.ts';
@@ -194,8 +193,7 @@ export const arrayPathsOf = (run: Effects, rules: DataRules): readonly string[] 
 
 /** Returns the items that are left if each of `others` cancels one with the same key. */
 export function without<Item>(items: readonly Item[], others: readonly Item[], keyOf: (item: Item) => string): Item[] {
-  const counts = new Map<string, number>();
-  for (const key of others.map(keyOf)) counts.set(key, (counts.get(key) ?? 0) + 1);
+  const counts = countEach(others.map(keyOf));
   return items.filter((item) => {
     const key = keyOf(item);
     const count = counts.get(key) ?? 0;

@@ -1,6 +1,7 @@
 /** Selects the ops to draw and lays them out. The output's size is bounded for any history. */
 
 import { explanationOf } from '../../checkers/explained.ts';
+import { countEach } from '../../checkers/group-by.ts';
 import type { KeyFailure, Linearization } from '../../checkers/linearizable/evidence.ts';
 import { displayTime } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
@@ -225,11 +226,7 @@ function slotsOf(steps: Order['steps'], lines: readonly number[], opIndexOf: Rea
   });
 }
 
-function countByLine(slots: readonly Slot[]): Map<number, number> {
-  const counts = new Map<number, number>();
-  for (const { line } of slots) counts.set(line, (counts.get(line) ?? 0) + 1);
-  return counts;
-}
+const countByLine = (slots: readonly Slot[]): Map<number, number> => countEach(slots.map(({ line }) => line));
 
 /** Returns the space needed after each entry to fit the points of any of the orders. */
 function spaceNeeded(orders: readonly (readonly Slot[])[], lines: readonly number[]): Map<number, number> {

@@ -1,5 +1,6 @@
 /** The rules for the services of a Compose stack that all runtimes share: exits, addresses, and test commands. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { addTo } from '../../checkers/group-by.ts';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { TestCommand } from '../../harness/generators/generator.ts';
 import { firstFlagSet } from '../../harness/options/spec-options.ts';
@@ -144,9 +145,7 @@ export abstract class StackNodes extends SystemNodes {
     const time = this.#host.observer.now();
     const mayLackDependencies = this.#host.startsOf(node.id) > 1 && service.depends_on !== undefined;
     if (restartsAfter(service, code) || (mayLackDependencies && code !== 0)) {
-      const exits = this.#restarts.get(node.id) ?? [];
-      exits.push({ time, node: node.id, code, log: node.lastLines });
-      this.#restarts.set(node.id, exits);
+      addTo(this.#restarts, node.id, { time, node: node.id, code, log: node.lastLines });
       (node as SystemNode).restartIfConfigured();
       return true;
     }

@@ -17,6 +17,7 @@
  *   a request that is lost.
  * - Each schedule has its own mix of faults (see step-mix.ts), and its own reaction to each trigger and message type.
  */
+import { getOrInsert } from '../../../checkers/group-by.ts';
 import type { Random } from '../../../harness/support/random.ts';
 import type { Body, Message } from '../../../node-contract/message.ts';
 import type { Description } from '../../../node-contract/node.ts';
@@ -258,14 +259,11 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
   }
 
   #reactionTo(trigger: string): Reaction {
-    let reaction = this.#reactions.get(trigger);
-    if (reaction === undefined) {
+    return getOrInsert(this.#reactions, trigger, () => {
       const { triggerPercent, faults } = this.#mix;
       const percent = this.#random.pick([0, triggerPercent / 5, triggerPercent]);
-      reaction = { percent, fault: this.#random.pick(faults), node: '', era: 0, repeats: 0 };
-      this.#reactions.set(trigger, reaction);
-    }
-    return reaction;
+      return { percent, fault: this.#random.pick(faults), node: '', era: 0, repeats: 0 };
+    });
   }
 
   #injectBurst({ node, fault }: { readonly node: string; readonly fault: BurstFault }): void {
@@ -350,11 +348,9 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
   #outcomeOf({ src, dest, body: { type } }: Message<B>): Fate {
     const random = this.#random;
     if (src === dest || this.#isCalm || !random.chance(this.#mix.unreliablePercent, 100)) return 'arrives';
-    let commonFate = this.#outcomes.get(type);
-    if (commonFate === undefined) {
-      commonFate = random.pick<Fate>(['arrives', 'arrives', 'lost', 'twice', 'late']);
-      this.#outcomes.set(type, commonFate);
-    }
+    const commonFate = getOrInsert(this.#outcomes, type, () =>
+      random.pick<Fate>(['arrives', 'arrives', 'lost', 'twice', 'late']),
+    );
     if (random.chance(1, 3)) return commonFate;
     return random.chance(1, 20) ? random.pick<Fate>(['lost', 'twice', 'late']) : 'arrives';
   }

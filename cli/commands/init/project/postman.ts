@@ -1,4 +1,5 @@
 /** Finds a Postman collection, and the command with which newman sends its requests to ftest. */
+import { countEach } from '../../../../checkers/group-by.ts';
 import { shellWord } from '../../../../harness/diagnostics/shell-word.ts';
 import type { ProjectFiles } from './files.ts';
 
@@ -73,8 +74,7 @@ function urlsOf({ item, request }: Item): readonly string[] {
 /** Returns a URL of the most frequent host that ftest can serve. A collection may also call others, as for a log-in. */
 function usualUrlOf(urls: readonly string[]): string | undefined {
   const hostOf = (url: string): string | undefined => (localUrl.exec(url) ?? leadingVariable.exec(url))?.[0];
-  const counts = new Map<string, number>();
-  for (const host of urls.flatMap((url) => hostOf(url) ?? [])) counts.set(host, (counts.get(host) ?? 0) + 1);
+  const counts = countEach(urls.flatMap((url) => hostOf(url) ?? []));
   return [...counts].sort(([, a], [, b]) => b - a)[0]?.[0];
 }
 

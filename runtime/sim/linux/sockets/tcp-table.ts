@@ -6,6 +6,7 @@
  * when one is in the way, and whenever their number has doubled.
  */
 
+import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { listenersOf } from '../../machine/network/connection.ts';
 import { ephemeralPorts, overlap } from '../../machine/network/ports.ts';
 import type { Kernel } from '../kernel.ts';
@@ -101,8 +102,4 @@ class TcpTable {
 
 const tables = new WeakMap<Kernel, TcpTable>();
 
-export function tcpTableOf(kernel: Kernel): TcpTable {
-  const table = tables.get(kernel) ?? new TcpTable(kernel);
-  tables.set(kernel, table);
-  return table;
-}
+export const tcpTableOf = (kernel: Kernel): TcpTable => getOrInsert(tables, kernel, () => new TcpTable(kernel));

@@ -1,7 +1,7 @@
 /** Orders files by their paths, as golang-migrate, goose, sqlx, Diesel, and node-pg-migrate name them. */
 
 import { basename, dirname, relative } from 'node:path';
-import { getOrInsert } from '../../../../checkers/group-by.ts';
+import { groupBy } from '../../../../checkers/group-by.ts';
 import { paddedNumbers, sortedBy } from '../files.ts';
 import { type MigrationFolder, refusal, refuseAny } from './layout.ts';
 
@@ -63,8 +63,7 @@ function sortKeyOf(path: string, hasEpochTimes: boolean): string {
 
 export function orderByPath(folder: MigrationFolder): readonly string[] {
   const { path, files, sqlFiles } = folder;
-  const steps = new Map<string, string[]>();
-  for (const file of sqlFiles) getOrInsert(steps, stepOf(file), () => []).push(file);
+  const steps = groupBy(sqlFiles, stepOf);
   const sqlFolders = new Set(sqlFiles.map((file) => dirname(file)));
   const isStep = (file: string): boolean => sqlFolders.has(dirname(file)) && !steps.has(stepOf(file));
   refuseAny(
