@@ -5,8 +5,13 @@ import { loadSqlParser } from '../application/sql/sql-parser.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
 import type { Test } from '../harness/parts/test.ts';
 import { databaseOfNode, descriptorOfKind } from '../harness/systems/databases.ts';
-import type { NodePlan, Placement, PlanInput, ServerDefinition } from '../harness/systems/server-definition.ts';
-import { mainPortOf } from '../harness/systems/server-definition.ts';
+import {
+  mainPortOf,
+  type NodePlan,
+  type Placement,
+  type PlanInput,
+  type ServerDefinition,
+} from '../harness/systems/server-definition.ts';
 import type { GateReports } from '../runtime/holds/gates.ts';
 import type { DrivenCluster } from '../runtime/servers/run-driver.ts';
 import type { DrivenBoot, PreparedNode, SimulationDriver } from '../runtime/sim/hosting/servers/simulation-driver.ts';

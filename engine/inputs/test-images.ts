@@ -4,8 +4,7 @@ import { specOptions } from '../../harness/options/spec-options.ts';
 import { upgradedSpecsOf } from '../../harness/parts/versions.ts';
 import type { Announce } from '../../harness/run/interfaces.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
-import type { TestSpec } from '../../harness/spec/spec.ts';
-import { isDriven } from '../../harness/spec/spec.ts';
+import { isDriven, type TestSpec } from '../../harness/spec/spec.ts';
 import {
   imageKeyOf,
   simulatedImageOf,

@@ -4,8 +4,7 @@ import type { Results } from '../../harness/results/results.ts';
 import { undigested } from '../../harness/run/memory-journal.ts';
 import type { Registry } from '../../harness/run/resolved-test.ts';
 import { packError, unpackError } from '../../harness/run/worker-pool.ts';
-import type { TestSpec } from '../../harness/spec/spec.ts';
-import { isDriven } from '../../harness/spec/spec.ts';
+import { isDriven, type TestSpec } from '../../harness/spec/spec.ts';
 import { cachedRegistryOf } from '../config/config.ts';
 import { perform } from './perform.ts';
 

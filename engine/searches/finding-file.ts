@@ -4,8 +4,7 @@ import { Document } from 'yaml';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { readText, YamlFile, type YamlValue } from '../../harness/support/yaml-file.ts';
 import { displayText } from '../../history/display.ts';
-import type { RegisteredSearch } from '../search-kinds.ts';
-import { allSearchKinds } from '../search-kinds.ts';
+import { allSearchKinds, type RegisteredSearch } from '../search-kinds.ts';
 
 export function formatFinding(content: { readonly version: number }, headline: string): string {
   const document = new Document(content, { aliasDuplicateObjects: false });

@@ -5,10 +5,8 @@ import { join } from 'node:path';
 import { isRecord } from '../../reports/explain/field-text.ts';
 import type { OpenSearch } from '../../reports/store/opened-search.ts';
 import { NotARun, readJson } from '../../reports/store/recorded-run.ts';
-import type { FolderName } from '../../reports/store/store.ts';
-import { createFolder, replaceFile } from '../../reports/store/store.ts';
-import type { RegisteredSearch } from '../search-kinds.ts';
-import { searchKindOf } from '../search-kinds.ts';
+import { createFolder, type FolderName, replaceFile } from '../../reports/store/store.ts';
+import { type RegisteredSearch, searchKindOf } from '../search-kinds.ts';
 import type { SearchKind, StoredSearch } from './search-kind.ts';
 
 /** Increases only if an older ftest would misread a store file. */

@@ -15,8 +15,12 @@ import {
   tablesOf,
   touches,
 } from '../../application/causes/statements.ts';
-import type { ApplicationStep, Cause } from '../../harness/explanations/application-trace.ts';
-import { type ChangedRun, inconclusive } from '../../harness/explanations/application-trace.ts';
+import {
+  type ApplicationStep,
+  type Cause,
+  type ChangedRun,
+  inconclusive,
+} from '../../harness/explanations/application-trace.ts';
 import type { Intervention } from '../../harness/spec/intervention.ts';
 import { bisectFaults } from './bisection.ts';
 import { type SuspectedConflict, suspectedConflicts } from './suspected-conflicts.ts';

@@ -6,8 +6,7 @@
 import { isKnownLimitation } from '../../harness/parts/guarantees.ts';
 import type { Nemesis, Setting, Workload } from '../../harness/parts/test-parts.ts';
 import { versionOf } from '../../harness/parts/versions.ts';
-import type { TestSpec } from '../../harness/spec/spec.ts';
-import { unlessRejected } from '../../harness/spec/spec.ts';
+import { type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import type { SearchSpace } from './settings.ts';
 import { tolerates } from './tolerance.ts';

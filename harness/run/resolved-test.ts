@@ -10,8 +10,7 @@ import { observed } from '../generators/ops.ts';
 import { specOptions } from '../options/spec-options.ts';
 import { defineScenario } from '../parts/scenario-workload.ts';
 import type { Test } from '../parts/test.ts';
-import type { Nemesis, Setting, Workload } from '../parts/test-parts.ts';
-import { nemesisPartsWithBothNames } from '../parts/test-parts.ts';
+import { type Nemesis, nemesisPartsWithBothNames, type Setting, type Workload } from '../parts/test-parts.ts';
 import { versionOf, versionsOf, withVersion } from '../parts/versions.ts';
 import {
   asWarning,

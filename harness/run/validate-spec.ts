@@ -5,8 +5,7 @@ import { balanceOf, budgetOf, firstFlagSet, specOptions } from '../options/spec-
 import type { Nemesis, Workload } from '../parts/test-parts.ts';
 import { commandWorkload } from '../scenarios/scenario.ts';
 import { capabilitiesOf, runtimesHosting } from '../spec/capabilities.ts';
-import type { RuntimeName, TestSpec } from '../spec/spec.ts';
-import { isDriven } from '../spec/spec.ts';
+import { isDriven, type RuntimeName, type TestSpec } from '../spec/spec.ts';
 import { checkHaproxy } from '../systems/haproxy.ts';
 import { namedImage } from '../systems/server-definition.ts';
 import { checkStack, testCommands } from '../systems/stack.ts';

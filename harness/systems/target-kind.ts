@@ -3,8 +3,7 @@
 import type { NodeSystem } from '../../node-contract/system.ts';
 import type { TargetKind } from '../spec/capabilities.ts';
 import { type Defined, targetWithBothNames } from '../spec/former-names.ts';
-import type { TestSpec } from '../spec/spec.ts';
-import { isDriven } from '../spec/spec.ts';
+import { isDriven, type TestSpec } from '../spec/spec.ts';
 import type { ExternalCluster } from './external-cluster.ts';
 import type { ProgramSystem } from './program-system.ts';
 import type { AnySystem, ServerDefinition } from './server-definition.ts';

@@ -1,7 +1,6 @@
 /** Turns the input of a command into the test that records one source of requests. */
 
-import type { PreparedTest } from '../../engine/spec/prepare-test.ts';
-import { prepareTest } from '../../engine/spec/prepare-test.ts';
+import { type PreparedTest, prepareTest } from '../../engine/spec/prepare-test.ts';
 import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { commandWorkload } from '../../harness/scenarios/scenario.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';

@@ -1,8 +1,7 @@
 /** Decides which trials of a test share a boot, and builds their specs. */
 
 import { withOptions } from '../../harness/options/spec-options.ts';
-import type { RunCost } from '../../harness/results/boot-plan.ts';
-import { sumOf } from '../../harness/results/boot-plan.ts';
+import { type RunCost, sumOf } from '../../harness/results/boot-plan.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';

@@ -1,7 +1,6 @@
 /** Runs the orders of one pair, and decides which of their differences from the serial runs are real. */
 
-import type { Cause } from '../../harness/explanations/application-trace.ts';
-import { type ChangedRun, inconclusive } from '../../harness/explanations/application-trace.ts';
+import { type Cause, type ChangedRun, inconclusive } from '../../harness/explanations/application-trace.ts';
 import { maskOutput } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { HoldPoint, LaterFailure, RaceOrder } from '../model/results.ts';

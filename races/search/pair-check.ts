@@ -1,7 +1,6 @@
 /** Works through the orders of one pair, and keeps its result. Calls of its methods must not overlap. */
 
-import type { Cause } from '../../harness/explanations/application-trace.ts';
-import { inconclusive } from '../../harness/explanations/application-trace.ts';
+import { type Cause, inconclusive } from '../../harness/explanations/application-trace.ts';
 import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
 import { displayList } from '../../history/display.ts';
 import { forms } from '../model/forms.ts';

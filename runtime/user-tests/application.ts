@@ -4,12 +4,12 @@ import { type IncomingMessage, request as startRequest } from 'node:http';
 import { finished } from 'node:stream/promises';
 import zlib from 'node:zlib';
 import type { CredentialFinder } from '../../application/credentials/credential-finder.ts';
-import type { Reply } from '../../application/http/http-messages.ts';
 import {
   type HttpMessage,
   type HttpRequest,
   type HttpResponse,
   headerOf,
+  type Reply,
 } from '../../application/http/http-messages.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import type { ServerDefinition } from '../../harness/systems/server-definition.ts';

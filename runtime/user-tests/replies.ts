@@ -1,8 +1,14 @@
 /** Extracts the parts of a response by which runs are compared. */
 
 import { graphqlOperationOf, graphqlReplyKindOf } from '../../application/http/graphql.ts';
-import type { Reply, ReplyKind } from '../../application/http/http-messages.ts';
-import { type HttpRequest, type HttpResponse, jsonOf, textOf } from '../../application/http/http-messages.ts';
+import {
+  type HttpRequest,
+  type HttpResponse,
+  jsonOf,
+  type Reply,
+  type ReplyKind,
+  textOf,
+} from '../../application/http/http-messages.ts';
 import type { Json } from '../../application/values/exact-json.ts';
 import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
 

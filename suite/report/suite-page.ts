@@ -5,8 +5,8 @@ import { capitalize, displayCount, displayList, displayText, plural } from '../.
 import { markup, type Part } from '../../reports/html/markup.ts';
 import { builtAssets, renderPage, section, table, truncationHint, wordOf } from '../../reports/html/page.ts';
 import { facts, signed, verdictLabel } from '../../reports/html/shell.ts';
-import type { StoredSuite } from '../model/results.ts';
 import {
+  type StoredSuite,
   type StoredSuiteFinding,
   type SuiteResults,
   type TestResult,

@@ -6,8 +6,7 @@ import { cacheFolder } from '../../harness/support/cache-folder.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { interpretedPartOf, splitWords } from '../../harness/support/shell-syntax.ts';
 import { writeAtomically } from '../../harness/support/write-atomically.ts';
-import type { Framework } from '../model/frameworks.ts';
-import { frameworks } from '../model/frameworks.ts';
+import { type Framework, frameworks } from '../model/frameworks.ts';
 import type { TestProgram } from '../model/test-run.ts';
 import type { RecordedProgram } from './recorder.ts';
 

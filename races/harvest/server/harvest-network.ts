@@ -2,8 +2,7 @@
 
 import type { Test } from '../../../harness/parts/test.ts';
 import { databaseOfNode, urlOf } from '../../../harness/systems/databases.ts';
-import type { ServerDefinition } from '../../../harness/systems/server-definition.ts';
-import { identityPorts, mainPortOf } from '../../../harness/systems/server-definition.ts';
+import { identityPorts, mainPortOf, type ServerDefinition } from '../../../harness/systems/server-definition.ts';
 import { unreachedListenerOf } from '../../../runtime/sim/hosting/servers/port-hints.ts';
 import { kernelsOf } from '../../../runtime/sim/linux/kernel.ts';
 import type { Machine } from '../../../runtime/sim/machine/incarnation.ts';

@@ -7,8 +7,7 @@
 import type { Json } from '../../../node-contract/message.ts';
 import type { Outbox } from '../../../node-contract/outbox.ts';
 import { errorReply, inReplyTo, type Reply, type Request } from '../../shared/machines/machine.ts';
-import type { Step } from '../two-phase-commit/steps.ts';
-import { shardOf } from '../two-phase-commit/steps.ts';
+import { type Step, shardOf } from '../two-phase-commit/steps.ts';
 import type { ShardedConfig } from './config.ts';
 import type { ConfigurationState } from './configuration.ts';
 import type { GroupCommand, GroupReply, Share } from './messages.ts';
