@@ -1,9 +1,9 @@
 /** Makes an ordinary run of the application perform a trial. */
 
-import { createHash } from 'node:crypto';
 import { loadSqlParser } from '../application/sql/sql-parser.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
 import type { Test } from '../harness/parts/test.ts';
+import { sha1Of } from '../harness/support/hashes.ts';
 import { databaseOfNode, descriptorOfKind } from '../harness/systems/databases.ts';
 import {
   mainPortOf,
@@ -113,9 +113,7 @@ export class TrialDriver implements SimulationDriver {
 function bootOf(trial: Trial, command: string | undefined): DrivenBoot {
   const { source, testSeed, loadsStackTags, clockShiftMs, experiment } = trial;
   const isHarvest = source.kind === 'harvest';
-  const testDigest = createHash('sha1')
-    .update(JSON.stringify([source, command]))
-    .digest('hex');
+  const testDigest = sha1Of(JSON.stringify([source, command]));
   return {
     key: [testSeed, isHarvest && [source.folder, source.adjustments], loadsStackTags === true, clockShiftMs],
     checkpoints: checkpointsOf(trial).map(({ name, isCommon }) => ({ key: `${testDigest} ${name}`, isCommon })),

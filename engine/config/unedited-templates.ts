@@ -1,6 +1,6 @@
 /** Recognizes the sample code of `init` in a config file. The other templates have none, because they call the user's server. */
-import { createHash } from 'node:crypto';
 import { markAsTemplate } from '../../harness/run/template-warnings.ts';
+import { sha256Of } from '../../harness/support/hashes.ts';
 import type { Config } from './define-config.ts';
 
 /** Each digest covers a file in cli/templates from `start` on. The tests of `init` fail if one is outdated. */
@@ -24,7 +24,7 @@ const templates = [
 /** Ignores comments, the target's name, and whatever a formatter changes. */
 function digestOf(code: string): string {
   const essence = code.replace(/\/\*[\s\S]*?\*\/|\/\/.*|\bname: \S+|[\s'";,()]/g, '');
-  return createHash('sha256').update(essence).digest('hex').slice(0, 16);
+  return sha256Of(essence).slice(0, 16);
 }
 
 export function markUneditedTemplates(config: Config, text: string): void {

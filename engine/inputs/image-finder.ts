@@ -1,8 +1,8 @@
 /** Finds images in archives or in Docker, and unpacks them. */
-import { createHash } from 'node:crypto';
 import type Docker from 'dockerode';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { Announce } from '../../harness/run/interfaces.ts';
+import { sha256Of } from '../../harness/support/hashes.ts';
 import type { WholeImage } from '../../harness/systems/container-settings.ts';
 import type { UnpackedImage } from '../../harness/systems/unpacked-image.ts';
 import { unescaped } from '../../runtime/compose/project.ts';
@@ -52,10 +52,7 @@ export class ImageFinder {
     await this.#connect(missing.map(nameOf));
     const { buildLastingImages } = await import('../../runtime/real/compose/stack-images.ts');
     const builds = Object.entries(project.services).map(([name, { build }]) => [name, build]);
-    const key = createHash('sha256')
-      .update(JSON.stringify([folder, builds]))
-      .digest('hex')
-      .slice(0, 16);
+    const key = sha256Of(JSON.stringify([folder, builds])).slice(0, 16);
     const tagOf = await buildLastingImages(stack, missing, key, this.announce);
     for (const service of missing) images[service] = await this.#fromDocker({ image: tagOf(service) }, nameOf(service));
     return images;

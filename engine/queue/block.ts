@@ -3,7 +3,6 @@
  * schedules, but never code, or the path of a config file or an installation. A test command is replaced by its hash.
  */
 
-import { createHash } from 'node:crypto';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { Job, JobReport } from '../../explore/runs/job.ts';
 import { flagOf, specOptions, withOptions } from '../../harness/options/spec-options.ts';
@@ -12,6 +11,7 @@ import type { Registry } from '../../harness/run/resolved-test.ts';
 import type { WorkerReply } from '../../harness/run/worker-pool.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { sha256Of } from '../../harness/support/hashes.ts';
 import type { QueuedTest, TestOutcome } from '../../suite/model/test-run.ts';
 import { optionsOf } from '../options/table.ts';
 import { build, version } from '../version.ts';
@@ -70,7 +70,7 @@ function withoutPath<WorkerRequest extends TestSpec | Job | QueuedTest>(request:
 }
 
 const hashOf = (command: string | undefined): string | undefined =>
-  command === undefined ? undefined : createHash('sha256').update(command).digest('hex');
+  command === undefined ? undefined : sha256Of(command);
 
 const commandOf = ({ options }: Pick<TestSpec, 'options'>): string | undefined =>
   options && specOptions({ options }).test;

@@ -1,6 +1,5 @@
 /** `replay`: repeats a simulated run and compares the two histories line by line, or replays a schedule. */
 
-import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -17,6 +16,7 @@ import { debugging } from '../../harness/run/step-limit.ts';
 import { secretMask } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { RuntimeName } from '../../harness/spec/spec.ts';
+import { sha256Of } from '../../harness/support/hashes.ts';
 import { displayText } from '../../history/display.ts';
 import { encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
@@ -192,7 +192,7 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
     ...(violation && { violation }),
     ...(explanation && { explanation }),
     lines: stored.length,
-    sha256: createHash('sha256').update(history).digest('hex'),
+    sha256: sha256Of(history),
     difference,
     cutShort,
     versions: { recorded: run.versions.ftest, replaying: version },

@@ -3,12 +3,12 @@
  * `ftest merge` combines them.
  */
 
-import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { type Results, type RunsResults, resultsWithBothNames } from '../../harness/results/results.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { sha256Of } from '../../harness/support/hashes.ts';
 import { displayList } from '../../history/display.ts';
 import type { Shard } from '../spec/seed-range.ts';
 import { filesBelow } from './files-below.ts';
@@ -37,9 +37,7 @@ export interface ShardResults extends RunsResults {
  */
 export function storeShard(results: ShardResults): void {
   const { store, spec, runs, number, of } = results.shard;
-  const digest = createHash('sha256')
-    .update(JSON.stringify([spec, runs]))
-    .digest('hex');
+  const digest = sha256Of(JSON.stringify([spec, runs]));
   const folder = join(store, 'shards');
   mkdirSync(folder, { recursive: true });
   const name = `${spec.target}-${spec.workload}-${digest.slice(0, 8)}-${number}-of-${of}.shard`;

@@ -1,6 +1,5 @@
 /** Keeps harvests in the user's cache. A folder appears by a rename, so no command sees a partial one. */
 
-import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { readdir, rm, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,6 +7,7 @@ import { deserialize, serialize } from 'node:v8';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { getOrInsert } from '../../checkers/group-by.ts';
 import { cacheFolder } from '../../harness/support/cache-folder.ts';
+import { sha256Of } from '../../harness/support/hashes.ts';
 import { writeAtomically } from '../../harness/support/write-atomically.ts';
 import { type TreeEntry, writeTree } from '../../runtime/disk/file-tree.ts';
 import type { GeneratedFile, MigratedData } from '../../runtime/servers/initial-data.ts';
@@ -40,7 +40,7 @@ export type StoredHarvest = Harvest<string>;
 
 const parent = (): string => cacheFolder('harvests');
 
-const hashOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 24);
+const hashOf = (text: string): string => sha256Of(text).slice(0, 24);
 
 export const keyOfContext = (context: RequestContext): string => hashOf(JSON.stringify(context));
 

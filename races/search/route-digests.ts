@@ -1,14 +1,13 @@
 /** Digests of what routes send to their databases. They change with the code, but not with the seed. */
 
-import { createHash } from 'node:crypto';
 import { groupBy } from '../../checkers/group-by.ts';
 import { maskOutput } from '../../harness/secrets/secrets.ts';
+import { sha256Of } from '../../harness/support/hashes.ts';
 import { readsCatalog } from '../model/jobs.ts';
 import type { Statement } from '../model/trial.ts';
 import type { TestRequest } from './test-requests.ts';
 
-export const digestOf = (...parts: readonly unknown[]): string =>
-  createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 12);
+export const digestOf = (...parts: readonly unknown[]): string => sha256Of(JSON.stringify(parts)).slice(0, 12);
 
 /** The name of a harvested request may contain a value that differs in each run of the suite. */
 export const routeOf = ({ origin, name, job }: TestRequest): string => maskOutput((!job && origin?.route) || name);

@@ -1,8 +1,8 @@
 /** Decodes RESP2 and RESP3 (https://redis.io/docs/latest/develop/reference/protocol-spec/). */
-import { createHash } from 'node:crypto';
 import type { RedisRequest, StatementResult } from '../../harness/recording/decoded-request.ts';
 import { isCredentialName, isMaskedInMatches, type NameRule } from '../../harness/secrets/credential-names.ts';
 import { secretMask } from '../../harness/secrets/secrets.ts';
+import { sha1Of } from '../../harness/support/hashes.ts';
 import { type Decoder, type Exchanges, exactValueOf, payloadText, valueText } from './decoder.ts';
 
 const depthMax = 32;
@@ -51,7 +51,7 @@ function requestOf(bytes: Buffer): RedisRequest {
   const command = words.shift()?.toString() ?? '';
   // The text of a script is cut, so the digest that EVALSHA uses identifies it.
   const source = /^eval(?:_ro)?$/i.test(command) ? words[0] : undefined;
-  const script = source && createHash('sha1').update(source).digest('hex').slice(0, 8);
+  const script = source && sha1Of(source).slice(0, 8);
   return { protocol: 'redis', command, parameters: words.map(exactValueOf), script };
 }
 

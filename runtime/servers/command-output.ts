@@ -1,10 +1,10 @@
 /** The output of a command that prepares data, such as a migration, and the error that quotes it. */
 
-import { createHash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { maskOutput } from '../../harness/secrets/secrets.ts';
+import { sha256Of } from '../../harness/support/hashes.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 
 const tailLinesMax = 20;
@@ -47,7 +47,7 @@ export class CommandOutput {
 
   /** Replaces the file of the command's previous failure. Returns undefined if the folder is not writable. */
   #save(name: string): string | undefined {
-    const hash = createHash('sha256').update(`${process.cwd()}\0${name}`).digest('hex');
+    const hash = sha256Of(`${process.cwd()}\0${name}`);
     const path = join(this.#logFolder, `${hash.slice(0, 12)}.log`);
     const text = this.#lines.map((line) => `${maskOutput(line.text)}\n`).join('');
     return orUndefined(() => {

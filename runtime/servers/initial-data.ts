@@ -4,7 +4,6 @@
  * the result of applying a schema to a copy of that.
  */
 
-import { createHash } from 'node:crypto';
 import { mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -13,6 +12,7 @@ import { gunzip, gzip } from 'node:zlib';
 import type { Announce } from '../../harness/run/interfaces.ts';
 import { maskSecrets, registerCommand } from '../../harness/secrets/secrets.ts';
 import { cacheFolder } from '../../harness/support/cache-folder.ts';
+import { sha256Of } from '../../harness/support/hashes.ts';
 import { writeAtomically } from '../../harness/support/write-atomically.ts';
 import type { PreparedData } from '../../harness/systems/databases.ts';
 import {
@@ -172,9 +172,7 @@ export function preparingNotice({ preparation }: NodePlan, changedPath?: string)
 }
 
 const entryNameOf = (installation: string, key: unknown): string =>
-  createHash('sha256')
-    .update(JSON.stringify([entryFormat, installation, key]))
-    .digest('hex');
+  sha256Of(JSON.stringify([entryFormat, installation, key]));
 
 /** A prepared plan has its own key, because its ports and folder may differ in each run. */
 export const entryPathOf = (plan: NodePlan, installation: string, seesReads = false): string =>

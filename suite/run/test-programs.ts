@@ -1,8 +1,8 @@
 /** Describes the executables of a suite: their names, their frameworks, and where they stay during the search. */
-import { createHash } from 'node:crypto';
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
 import { cacheFolder } from '../../harness/support/cache-folder.ts';
+import { sha1Of } from '../../harness/support/hashes.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { interpretedPartOf, splitWords } from '../../harness/support/shell-syntax.ts';
 import { writeAtomically } from '../../harness/support/write-atomically.ts';
@@ -13,15 +13,13 @@ import type { RecordedProgram } from './recorder.ts';
 /** The copy of an executable is removed when no search has used it for this long. */
 const keptMs = 2 * 86_400_000;
 
-const digestOf = (content: Buffer | string): string => createHash('sha1').update(content).digest('hex');
-
 const frameworkOf = (executable: Buffer): Framework =>
   (Object.keys(frameworks) as (keyof typeof frameworks)[]).find((name) =>
     executable.includes(frameworks[name].marker),
   ) ?? 'command';
 
 /** Returns the folder in which Cargo builds the project in the working folder. */
-export const cargoFolder = (): string => join(cacheFolder('cargo'), digestOf(process.cwd()).slice(0, 16));
+export const cargoFolder = (): string => join(cacheFolder('cargo'), sha1Of(process.cwd()).slice(0, 16));
 
 /** A program can see its own path, so the same build must have the same one in every search. */
 function keep(copy: string, name: string, digest: string): string {
@@ -54,7 +52,7 @@ export function testProgramsOf(recorded: readonly RecordedProgram[]): readonly T
     const path = resolve(cwd, program.file);
     const executable = orUndefined(() => readFileSync(copy ?? path));
     if (executable === undefined) return [];
-    const digest = digestOf(executable);
+    const digest = sha1Of(executable);
     const name = nameOf(program);
     const number = names.filter((each) => each === name).length + 1;
     names.push(name);
@@ -88,7 +86,7 @@ export function directProgramOf(command: string): TestProgram | undefined {
   // An installed program, such as make, may start others.
   if (framework === 'command' && !file.startsWith(`${process.cwd()}/`)) return undefined;
   const variables = Object.fromEntries(words.slice(0, start).map((word) => word.split(/=(.*)/s)));
-  return { name: path, framework, file, args, cwd: process.cwd(), variables, digest: digestOf(executable) };
+  return { name: path, framework, file, args, cwd: process.cwd(), variables, digest: sha1Of(executable) };
 }
 
 export const shellPath = '/bin/sh';
@@ -101,5 +99,5 @@ export const shellProgramOf = (command: string): TestProgram => ({
   args: ['-c', command],
   cwd: process.cwd(),
   variables: {},
-  digest: digestOf(command),
+  digest: sha1Of(command),
 });

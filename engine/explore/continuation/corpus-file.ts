@@ -1,8 +1,8 @@
 /** The file in the store that holds a corpus. It is only ever replaced as a whole, so several searches may share it. */
 
-import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { sha256Of } from '../../../harness/support/hashes.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { writeAtomically } from '../../../harness/support/write-atomically.ts';
 import { displayText } from '../../../history/display.ts';
@@ -22,8 +22,6 @@ const setAsideMax = 3;
 /** An older partial file belongs to a search that was killed while it wrote. */
 const partialAgeMsMax = 3_600_000;
 
-const checksumOf = (json: string): string => createHash('sha256').update(json).digest('hex');
-
 /** Has neither field if there is no file. `problem` is the predicate of a sentence. */
 interface Reading<Content> {
   readonly content?: Content;
@@ -36,7 +34,7 @@ function parse<Content>(text: string): Reading<Content> {
   if (file === undefined) return { problem: 'is damaged (it is not complete JSON in UTF-8)' };
   if (!isRecord(file) || typeof file.format !== 'number') return { problem: 'is damaged (it has no format number)' };
   if (file.format !== format) return { problem: `is outdated (it has format ${file.format} instead of ${format})` };
-  if (file.sha256 !== checksumOf(JSON.stringify(file.content ?? null)))
+  if (file.sha256 !== sha256Of(JSON.stringify(file.content ?? null)))
     return { problem: 'is damaged (its checksum does not match)' };
   if (typeof file.ftest !== 'string') return { problem: 'is damaged (it names no version of ftest)' };
   if (file.ftest !== writer)
@@ -74,7 +72,7 @@ export class CorpusFile<Content> {
   /** Returns false, and writes nothing, if the content is too large. Throws the errors of the file system. */
   write(content: Content): boolean {
     const json = JSON.stringify(content);
-    const text = `{"format":${format},"ftest":"${writer}","sha256":"${checksumOf(json)}","content":${json}}\n`;
+    const text = `{"format":${format},"ftest":"${writer}","sha256":"${sha256Of(json)}","content":${json}}\n`;
     if (Buffer.byteLength(text) > bytesMax) return false;
     makeFolder(dirname(this.path));
     writeAtomically(this.path, (partial) => {

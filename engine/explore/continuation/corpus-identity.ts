@@ -1,12 +1,12 @@
 /** Decides which searches share a corpus, and when a corpus no longer fits its search. */
 
-import { createHash } from 'node:crypto';
 import type { RealSpace } from '../../../explore/space/real-settings.ts';
 import type { SearchSpace } from '../../../explore/space/settings.ts';
 import { flagOf } from '../../../harness/options/spec-options.ts';
 import { maskSecrets } from '../../../harness/secrets/secrets.ts';
 import { registerSecretsOf } from '../../../harness/secrets/spec-secrets.ts';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
+import { sha256Of } from '../../../harness/support/hashes.ts';
 import { tuningParametersOf } from '../../../node-contract/system.ts';
 import { fileName } from '../../../reports/store/store.ts';
 import { optionsOf } from '../../options/table.ts';
@@ -31,7 +31,7 @@ export function withDerivedOptions(spec: TestSpec, source?: TestSpec): TestSpec 
 
 function digestOf(value: unknown, convert: (text: string) => string): string {
   const json = JSON.stringify([value], (_, each) => (typeof each === 'string' ? convert(each) : each));
-  return createHash('sha256').update(json).digest('hex').slice(0, 12);
+  return sha256Of(json).slice(0, 12);
 }
 
 export const digestsOf = (parts: object, { insert }: Placeholders): Digests =>

@@ -1,10 +1,10 @@
 /** Reads the configuration of the `docker` command, and finds the daemon as it does, from the environment and context. */
 
-import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
+import { sha256Of } from '../../../harness/support/hashes.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
 
 /** The address of a Docker daemon. */
@@ -34,7 +34,7 @@ export function dockerAddress(environment: NodeJS.ProcessEnv = process.env): Add
   const folder = folderOf(environment);
   const context = DOCKER_HOST ? 'default' : DOCKER_CONTEXT || configurationFor(environment).currentContext || 'default';
   if (context === 'default') return defaultAddress(environment, folder);
-  const digest = createHash('sha256').update(context).digest('hex');
+  const digest = sha256Of(context);
   const endpoint = readJson<ContextMeta>(join(folder, 'contexts/meta', digest, 'meta.json'))?.Endpoints?.docker;
   if (endpoint === undefined) {
     throw new RuntimeFailed(`the Docker context ${context} does not exist: list the contexts with docker context ls`);

@@ -5,7 +5,6 @@
  * programs of pods or of Node.js, as on macOS and Windows, those images are built from official ones instead.
  */
 import { execFile } from 'node:child_process';
-import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { dirname, relative, resolve, sep } from 'node:path';
@@ -13,6 +12,7 @@ import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import type Docker from 'dockerode';
 import type { Announce } from '../../../harness/run/interfaces.ts';
+import { sha256Of } from '../../../harness/support/hashes.ts';
 import { findProgram } from '../../installed.ts';
 import { DockerFailed, dockerRequest } from './engine.ts';
 import type { MachineFile } from './machine-files.ts';
@@ -223,8 +223,7 @@ async function runLdd(program: string): Promise<string> {
   }
 }
 
-export const digestOf = (content: string | Buffer): string =>
-  createHash('sha256').update(content).digest('hex').slice(0, 16);
+export const digestOf = (content: string | Buffer): string => sha256Of(content).slice(0, 16);
 
 export async function exists(docker: Docker, image: string): Promise<boolean> {
   try {

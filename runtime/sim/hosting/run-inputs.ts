@@ -1,7 +1,7 @@
 /** Describes the real files and listings that a stored run has used, so that `replay` can name those that have changed. */
-import { createHash } from 'node:crypto';
 import { isAbsolute, relative, resolve, sep } from 'node:path';
 import type { ChangedInput, PathUse, RunInput } from '../../../harness/results/execution.ts';
+import { sha1Of } from '../../../harness/support/hashes.ts';
 import { statOf } from '../../disk/file-tree.ts';
 import { StoreEntries } from '../../disk/store-entries.ts';
 import { contentOf, isInstalled, missing } from './servers/read-set.ts';
@@ -12,7 +12,7 @@ function stateOf(path: string, isListed: boolean, store: StoreEntries): string {
   if (stats === undefined) return missing;
   if (stats.isFile() && isInstalled(path)) return `${stats.size} bytes`;
   const content = contentOf(path, isListed ? 'listed' : 'opened', stats, store);
-  return createHash('sha1').update(content).digest('hex').slice(0, 8);
+  return sha1Of(content).slice(0, 8);
 }
 
 /** A path in the project is relative, so that another checkout can be compared. */

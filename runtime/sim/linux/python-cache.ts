@@ -6,11 +6,11 @@
  * that run's bytecode instead, and compiles the few other modules at each start.
  */
 import { execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { getOrInsert } from '../../../checkers/group-by.ts';
 import { cacheFolder } from '../../../harness/support/cache-folder.ts';
+import { sha1Of } from '../../../harness/support/hashes.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { writeAtomically } from '../../../harness/support/write-atomically.ts';
 import { statOf } from '../../disk/file-tree.ts';
@@ -56,8 +56,6 @@ interface Environment {
 
 /** The results by environment, by the time of its last installation, and by earlier run. */
 const caches = new Map<string, { readonly folder: string | undefined }>();
-
-const hashOf = (text: string): string => createHash('sha1').update(text).digest('hex');
 
 const namesBelow = (folder: string): readonly string[] =>
   orUndefined(() => readdirSync(folder, { recursive: true, encoding: 'utf8' })) ?? [];
@@ -112,8 +110,8 @@ function compileAll(environment: Environment): string | undefined {
   const sources = uncompiledSourcesOf(environment);
   if (sources === undefined) return undefined;
   const stamps = [python, ...sources.map((name) => join(packages, name))].map((path) => [path, statOf(path)?.mtimeMs]);
-  const versions = join(cacheFolder('python'), hashOf(packages));
-  const folder = join(versions, hashOf(stamps.join()));
+  const versions = join(cacheFolder('python'), sha1Of(packages));
+  const folder = join(versions, sha1Of(stamps.join()));
   if (existsSync(folder)) return realpathSync(folder);
   const filled = fill(folder, python, [compileScript, packages]);
   const outdated = readdirSync(versions)

@@ -1,7 +1,7 @@
 /** Finds the files from which a database is prepared, so that its cached data is rebuilt when they change. */
-import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
+import { sha1Of } from '../../../harness/support/hashes.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import type { SqlDatabase } from '../../../harness/systems/databases.ts';
 import { filesAt } from './files.ts';
@@ -32,9 +32,7 @@ function hashOf(file: string): string {
   if (hashes.get(file)?.stamp !== stamp) {
     hashes.set(file, {
       stamp,
-      hash: createHash('sha1')
-        .update(size ? readFileSync(file) : '')
-        .digest('hex'),
+      hash: sha1Of(size ? readFileSync(file) : ''),
     });
   }
   return `${file} ${hashes.get(file)?.hash}`;
@@ -73,14 +71,12 @@ function likelyInputsOf(command: readonly string[], values: readonly string[], h
 
 /** Changes with the code, the fixtures, and the dependencies of the project in the working directory. */
 export const projectHash = (): string =>
-  createHash('sha1')
-    .update(
-      filesAt('.', projectFile)
-        .filter((file) => !suiteOutput.test(file))
-        .map(hashOf)
-        .join('\n'),
-    )
-    .digest('hex');
+  sha1Of(
+    filesAt('.', projectFile)
+      .filter((file) => !suiteOutput.test(file))
+      .map(hashOf)
+      .join('\n'),
+  );
 
 /** @param seesReads Whether the runtime itself tracks the files that `migrate` reads. */
 export function inputsHashOf(
@@ -94,5 +90,5 @@ export function inputsHashOf(
     ...(inputs ?? []).flatMap((path) => filesAt(path, /./)),
     ...(migrate === undefined || seesReads ? [] : likelyInputsOf(migrate, values, inputs !== undefined)),
   ];
-  return createHash('sha1').update(files.map(hashOf).join('\n')).digest('hex');
+  return sha1Of(files.map(hashOf).join('\n'));
 }

@@ -2,8 +2,8 @@
  * Checksums of the end of each log, which is fetched from every in-sync replica. Only messages below all their high watermarks
  * count, because a replica may still truncate later ones.
  */
-import { createHash } from 'node:crypto';
 import { differingDigests, type ReplicaDigest } from '../../../checkers/properties/convergence.ts';
+import { sha256Of } from '../../../harness/support/hashes.ts';
 import { reachPort } from '../../../harness/systems/reach.ts';
 import type { Endpoint } from '../../../harness/systems/server-definition.ts';
 import { usingUntil } from '../connections.ts';
@@ -17,8 +17,7 @@ const offsetsMax = 200;
 
 type Replica = { readonly node: string; readonly broker: Broker };
 
-const checksumOf = (texts: readonly string[]): string =>
-  createHash('sha256').update(texts.join('\n')).digest('hex').slice(0, 12);
+const checksumOf = (texts: readonly string[]): string => sha256Of(texts.join('\n')).slice(0, 12);
 
 async function messagesOf(broker: Broker, topic: string, from: number, to: number): Promise<readonly string[]> {
   const messages: string[] = [];

@@ -2,7 +2,7 @@
  * Runs a Go module that was built for `GOOS=js`. Its runtime has one thread, and gets time, randomness, and files from
  * JavaScript, so it is deterministic on the simulated APIs.
  */
-import { createHash } from 'node:crypto';
+import { sha256Of } from '../../../../harness/support/hashes.ts';
 import type { Untyped } from '../../machine/running.ts';
 import { countAsLoaded } from '../../nodejs/programs/modules.ts';
 import type { Program } from '../../nodejs/programs/program.ts';
@@ -13,7 +13,7 @@ const writeNs = { min: 2000, max: 20_000 };
 
 /** Returns the entry point that all incarnations of a run share. */
 export function goMain(file: string, { bytes, support }: NonNullable<SimulatedCommand['go']>) {
-  const sha256 = createHash('sha256').update(bytes).digest('hex');
+  const sha256 = sha256Of(bytes);
   let module: unknown;
   return async (program: Program): Promise<void> => {
     const { launch, process } = program as Untyped;

@@ -4,8 +4,8 @@
  * clocks continue from its end, so the data is neither old nor from the future.
  */
 
-import { createHash } from 'node:crypto';
 import type { Announce } from '../../../../harness/run/interfaces.ts';
+import { sha1Of } from '../../../../harness/support/hashes.ts';
 import type { Ownership } from '../../../../harness/systems/container-settings.ts';
 import { databasePorts, type PreparedData } from '../../../../harness/systems/databases.ts';
 import type { NodePlan, ScratchServer } from '../../../../harness/systems/server-definition.ts';
@@ -163,7 +163,7 @@ function installationOf(plan: NodePlan): string {
   const image = JSON.stringify(plan.image);
   if (!installations.has(image)) {
     const fingerprint = `sim ${fingerprintOf(plan)}`;
-    installations.set(image, createHash('sha1').update(fingerprint).digest('hex'));
+    installations.set(image, sha1Of(fingerprint));
   }
   // A plan need not list its programs, and the simulator decides the order of the command's work.
   const files = (plan.initialize ?? []).flatMap((word) => [word, findProgram(word) ?? word]).map(statOf);

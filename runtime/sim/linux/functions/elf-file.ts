@@ -1,8 +1,8 @@
 /** Reads the sections and symbols of a little-endian 64-bit ELF file. See elf(5). A damaged file causes a RangeError. */
-import { createHash } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { inflateSync } from 'node:zlib';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
+import { sha1Of } from '../../../../harness/support/hashes.ts';
 
 interface Section {
   readonly name: string;
@@ -45,7 +45,7 @@ export function versionOf(fd: number): string {
   const { size, mtimeMs } = fstatSync(fd);
   const firstPage = Buffer.alloc(4096);
   readSync(fd, firstPage, 0, firstPage.length, 0);
-  return `${size} ${mtimeMs} ${createHash('sha1').update(firstPage).digest('hex')}`;
+  return `${size} ${mtimeMs} ${sha1Of(firstPage)}`;
 }
 
 /** Calls `read` with the descriptor of a file, which is open only meanwhile. */

@@ -1,5 +1,5 @@
 /** The modelled files in /proc that describe the whole machine, in the formats of proc(5). Counters stay at zero. */
-import { createHash } from 'node:crypto';
+import { sha1Of } from '../../../../harness/support/hashes.ts';
 import { diskBytes, initialUptimeNs, interfacesOf, kernelVersion, memory, processors, uptimeNsOf } from '../facts.ts';
 import type { Incarnation } from '../incarnation.ts';
 import { runAs } from '../running.ts';
@@ -32,7 +32,7 @@ const memoryBytes = {
 };
 
 function bootIdOf({ machine }: Incarnation): string {
-  const digits = createHash('sha1').update(machine.id).digest('hex');
+  const digits = sha1Of(machine.id);
   return digits.replace(/(.{8})(.{4})(.{3})(.{3})(.{12}).*/, '$1-$2-4$3-8$4-$5');
 }
 

@@ -1,10 +1,10 @@
 /** The module cache of one incarnation. Each has its own, so nodes share no state and a restart forgets everything. */
-import { createHash } from 'node:crypto';
 import { createRequire, isBuiltin } from 'node:module';
 import { dirname, extname, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
+import { sha256Of } from '../../../../harness/support/hashes.ts';
 import { refuse } from '../../machine/escapes.ts';
 import type { Incarnation } from '../../machine/incarnation.ts';
 import { runAs, type Untyped } from '../../machine/running.ts';
@@ -44,7 +44,7 @@ export function digestOfSources(world: World): { readonly files: number; readonl
   const hashes = [...world.stateOf(sourcesOf).values()].map(({ sha256 }) => sha256);
   hashes.push(...world.stateOf(otherHashesOf).values());
   hashes.sort();
-  return { files: hashes.length, sha256: createHash('sha256').update(hashes.join()).digest('hex') };
+  return { files: hashes.length, sha256: sha256Of(hashes.join()) };
 }
 
 export const loadedPathsOf = (world: World): readonly string[] => [...world.stateOf(sourcesOf).keys()];

@@ -3,7 +3,6 @@
  * incarnation. ES modules and TypeScript are translated to functions, with their line numbers preserved.
  */
 
-import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
@@ -13,6 +12,7 @@ import type { Jiti } from 'jiti';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import { debugging } from '../../../../harness/run/step-limit.ts';
+import { sha256Of } from '../../../../harness/support/hashes.ts';
 import { InheritedTranslations } from '../../../../harness/support/inherited-translations.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { classFields } from './class-fields.ts';
@@ -99,7 +99,7 @@ export function sourceOf(file: string, runner: Runner): Source {
   const [key, version] = [keyOfSource(file, runner), versionOf(file)];
   if (sources.get(key)?.version !== version) {
     const text = textOf(file);
-    const sha256 = createHash('sha256').update(text).digest('hex');
+    const sha256 = sha256Of(text);
     sources.set(key, { version, sha256, ...compile(file, text, runner) });
   }
   return sources.get(key) as Source;
