@@ -4,6 +4,9 @@
  * kills them when its own stdin closes.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 
 const script = `
 groups=
@@ -46,5 +49,17 @@ export class Reaper {
 
   #sendGroups(): void {
     this.#shell.stdin?.write(`${[...this.#groups].map((group) => -group).join(' ')}\n`);
+  }
+}
+
+/** Gives `work` a temporary folder and a reaper for it, and removes both afterwards. */
+export async function withReaper<Result>(work: (folder: string, reaper: Reaper) => Promise<Result>): Promise<Result> {
+  const folder = await mkdtemp(join(tmpdir(), 'ftest-'));
+  const reaper = new Reaper(folder);
+  try {
+    return await work(folder, reaper);
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+    reaper.dismiss();
   }
 }

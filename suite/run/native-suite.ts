@@ -1,12 +1,10 @@
 /** Builds and lists a project's tests on this machine, and runs one there for comparison. Nothing reaches the network or the project's files. */
 
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { basename, join, relative } from 'node:path';
+import { basename, relative } from 'node:path';
 import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import { plural } from '../../history/display.ts';
-import { Reaper } from '../../runtime/os/reaper.ts';
+import { withReaper } from '../../runtime/os/reaper.ts';
 import { type EndedCommand, type Isolation, withIsolation } from '../../runtime/real/isolation/isolation.ts';
 import { frameworks } from '../model/frameworks.ts';
 import { argumentsFor } from '../model/test-command.ts';
@@ -143,12 +141,7 @@ async function isolated<Result>(
   setting: SuiteSetting,
   work: (isolation: Isolation, folder: string) => Promise<Result>,
 ): Promise<Result> {
-  const folder = await mkdtemp(join(tmpdir(), 'ftest-'));
-  const reaper = new Reaper(folder);
-  try {
-    return await withIsolation({ ...setting, folder, reaper }, (isolation) => work(isolation, folder));
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-    reaper.dismiss();
-  }
+  return withReaper((folder, reaper) =>
+    withIsolation({ ...setting, folder, reaper }, (isolation) => work(isolation, folder)),
+  );
 }

@@ -1,12 +1,11 @@
 /** Runs a test suite once, at native speed and against temporary databases, and returns its requests as cases. */
 
-import { mkdir, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { loadSqlParser } from '../../../application/sql/sql-parser.ts';
 import { maskCredentials } from '../../../harness/secrets/secrets.ts';
 import { displayList, displayText } from '../../../history/display.ts';
-import { Reaper } from '../../../runtime/os/reaper.ts';
+import { withReaper } from '../../../runtime/os/reaper.ts';
 import { type EndedCommand, withIsolation } from '../../../runtime/real/isolation/isolation.ts';
 import { recordingVariables } from '../../harvest/adapter-files.ts';
 import { servedFilesMax } from '../../harvest/generated-files.ts';
@@ -56,19 +55,14 @@ const idleMsMax = 180_000;
 
 export async function harvestSuite(setting: HarvestSetting & HarvestAttempt): Promise<HarvestedSuite> {
   await loadSqlParser();
-  const folder = await mkdtemp(join(tmpdir(), 'ftest-'));
-  const reaper = new Reaper(folder);
-  try {
+  return withReaper(async (folder, reaper) => {
     const bytecode = new SuiteBytecode(setting.serverProgram, folder);
     const suite = await withIsolation({ ...setting, folder, reaper }, (isolation) => {
       const isolated = { ...setting, folder, reaper, isolation: bytecode.applyTo(isolation), migrationOutcome: {} };
       return withTemporaryDatabases(isolated, (databases) => runSuite(isolated, databases));
     });
     return { ...suite, harvest: { ...suite.harvest, bytecode: bytecode.read() } };
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-    reaper.dismiss();
-  }
+  });
 }
 
 function outputsOf({ isolation, announce }: DatabasesSetting, databases: readonly TemporaryDatabase[]): HarvestOutputs {

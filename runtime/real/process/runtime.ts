@@ -4,13 +4,10 @@
  */
 
 import { existsSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { Execution } from '../../../harness/results/execution.ts';
 import type { Runtime, Session } from '../../../harness/run/interfaces.ts';
 import { triggerRefusal } from '../../cluster/node-faults.ts';
-import { Reaper } from '../../os/reaper.ts';
+import { withReaper } from '../../os/reaper.ts';
 import { undeclaredRefusal } from '../../refusals.ts';
 import type { ClusterOptions, NodeCommand } from '../../stdio-cluster/cluster.ts';
 import { runCluster } from '../../stdio-cluster/run.ts';
@@ -46,13 +43,7 @@ export function hostedBy(program: string): NodeCommand {
   };
 }
 
-async function execute(session: Session, options: ClusterOptions): Promise<Execution> {
-  const directory = await mkdtemp(join(tmpdir(), 'ftest-'));
-  const reaper = new Reaper(directory);
-  try {
-    return await runCluster(session, options, localPlatform(directory, reaper, session.test.system.kind === 'program'));
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-    reaper.dismiss();
-  }
+function execute(session: Session, options: ClusterOptions): Promise<Execution> {
+  const isProgram = session.test.system.kind === 'program';
+  return withReaper((directory, reaper) => runCluster(session, options, localPlatform(directory, reaper, isProgram)));
 }
