@@ -88,10 +88,7 @@ function testsView(results: SuiteResults): Part {
   ];
 }
 
-export function renderSuitePage(
-  { results, startedAt, versions }: StoredSuite,
-  style: string = builtAssets().style,
-): string {
+export function renderSuitePage({ results, startedAt, versions }: StoredSuite): string {
   const { valid, suite, seed, runs, tests, warnings } = results;
   const body = [
     markup`<h1>${verdictLabel(valid)} ${displayText(suite)}</h1>`,
@@ -107,5 +104,5 @@ export function renderSuitePage(
     testsView(results),
   ];
   const title = `${wordOf[`${valid}`]}: ${displayText(suite)}`;
-  return renderPage({ title, body, data: new Map() }, { script: '', style });
+  return renderPage({ title, body, data: new Map() }, { script: '', style: builtAssets().style });
 }
