@@ -1,7 +1,7 @@
 /** Visits and replaces the whole values of a request's fields, and keeps all its other bytes. */
 
 import { type HttpRequest, headerOf } from '../../application/http/http-messages.ts';
-import { orUndefined } from '../../harness/support/or-undefined.ts';
+import { urlDecoded } from '../../harness/secrets/named-values.ts';
 
 /** A value in a URL, a header, a form, JSON, or a page. */
 export interface Field {
@@ -15,17 +15,15 @@ export interface Field {
 /** Returns the new value, or undefined to keep the field. */
 type Replacer = (field: Field) => string | undefined;
 
-export const decoded = (text: string): string => orUndefined(() => decodeURIComponent(text)) ?? text;
-
 function replaceEncoded(field: Field, replace: Replacer): string {
-  const value = replace({ ...field, value: decoded(field.value) });
+  const value = replace({ ...field, value: urlDecoded(field.value) });
   return value === undefined ? field.value : encodeURIComponent(value);
 }
 
 const replaceInQuery = (query: string, replace: Replacer): string =>
   query.replace(
     /(?<=^|&)([^&=]*)=([^&]*)/g,
-    (_, name, value) => `${name}=${replaceEncoded({ name: decoded(name), value }, replace)}`,
+    (_, name, value) => `${name}=${replaceEncoded({ name: urlDecoded(name), value }, replace)}`,
   );
 
 function replaceInUrl(url: string, replace: Replacer): string {

@@ -4,8 +4,8 @@ import { type HttpMessage, type HttpRequest, textOf } from '../../application/ht
 import { contentOf, isString, tokensOf } from '../../application/sql/sql-tokens.ts';
 import type { Resources } from '../../application/statements/footprint.ts';
 import type { DecodedRequest, ExactValue, SqlRequest } from '../../harness/recording/decoded-request.ts';
+import { urlDecoded } from '../../harness/secrets/named-values.ts';
 import type { Change } from '../serial/outcome.ts';
-import { decoded } from './fields.ts';
 import { withValues } from './values.ts';
 
 /** A condition such as `users.email = 'ann@example.org'`. */
@@ -89,9 +89,9 @@ const segment = /(?<=\/)[^/?.]+(?=\.[a-z]+(?:\?|$)|[/?]|$)/g;
 
 /** Returns the conditions whose values are in the request's path or body, one for each column. */
 export function lookupsOf({ path, body }: Addressed, statements: readonly SentStatement[]): readonly Lookup[] {
-  const segments = new Set(path.match(segment)?.map(decoded));
+  const segments = new Set(path.match(segment)?.map(urlDecoded));
   const text = `${path}\n${textOf(body.slice(0, searched.lengthMax))}`;
-  const spellings = [text, decoded(text.replaceAll('+', ' '))];
+  const spellings = [text, urlDecoded(text.replaceAll('+', ' '))];
   const isGiven = (value: string): boolean =>
     segments.has(value) || (value.length >= embeddedLengthMin && spellings.some((each) => each.includes(value)));
   const lookups = new Map<string, Lookup>();

@@ -3,10 +3,10 @@
 import { graphqlOperationOf } from '../../application/http/graphql.ts';
 import type { HttpRequest } from '../../application/http/http-messages.ts';
 import { isId } from '../../application/values/ids.ts';
+import { urlDecoded } from '../../harness/secrets/named-values.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import { truncate } from '../../history/display.ts';
 import { actionsOf } from './actions.ts';
-import { decoded } from './fields.ts';
 import { forms } from './forms.ts';
 import type { RacePair } from './results.ts';
 
@@ -59,7 +59,7 @@ const rowName = ':name';
 export function withoutRowNames(name: string, route: string, searched: readonly string[]): string {
   const fixed = route.split(/[/ ^$#(]/);
   return name.replace(/(?<=^\S+ \S*\/)[^/ ]+/g, (segment) =>
-    searched.includes(decoded(segment)) && !fixed.includes(segment) ? rowName : segment,
+    searched.includes(urlDecoded(segment)) && !fixed.includes(segment) ? rowName : segment,
   );
 }
 

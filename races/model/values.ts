@@ -10,8 +10,9 @@ import {
 import { keyPatternOf } from '../../application/statements/redis-footprint.ts';
 import type { Json } from '../../application/values/exact-json.ts';
 import { getOrInsert } from '../../checkers/group-by.ts';
+import { urlDecoded } from '../../harness/secrets/named-values.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
-import { decoded, type Field } from './fields.ts';
+import type { Field } from './fields.ts';
 import { inputsOf, linksOf, otherFieldsOf } from './page-values.ts';
 
 /** A shorter value could appear in a request by chance. */
@@ -58,7 +59,7 @@ class ValueFinder {
     if (!path.endsWith(' url')) this.#onValue({ path, ...label, value: text });
     const segments = location?.split('/') ?? [];
     for (const [index, segment] of segments.entries())
-      this.#onValue({ path: `${path}/${index}`, name: '', owner: segments[index - 1], value: decoded(segment) });
+      this.#onValue({ path: `${path}/${index}`, name: '', owner: segments[index - 1], value: urlDecoded(segment) });
     if (query !== undefined) this.#addQuery(`${path}?`, query);
   }
 
@@ -67,7 +68,7 @@ class ValueFinder {
   }
 
   #addQuery(path: string, query: string): void {
-    this.addFields(path, query.split('&').map(decoded).map(pairOf));
+    this.addFields(path, query.split('&').map(urlDecoded).map(pairOf));
   }
 
   addJson(path: string, value: Json, label: Label = { name: 'id' }, depth = 0): void {
@@ -120,7 +121,7 @@ export function allValuesOf(response: HttpMessage): readonly FoundValue[] {
 const spellingsOf = (value: string): readonly string[] => [
   value,
   orUndefined(() => encodeURIComponent(value)) ?? value,
-  decoded(value),
+  urlDecoded(value),
 ];
 
 /** Finds which of many values a request contains, in time that is linear in its size. */

@@ -1,14 +1,12 @@
 /** Notices when an isolated command has stopped working, as a test that has deadlocked does. A build may be silent for minutes. */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
+import { networkOf } from '../../runtime/real/isolation/namespaces.ts';
 
 const intervalMs = 15_000;
 
 /** In clock ticks, of which a second has 100. Timers and heartbeats use less. */
 const busyTicksMin = 15;
-
-const networkOf = (processId: number | string): string | undefined =>
-  orUndefined(() => readlinkSync(`/proc/${processId}/ns/net`));
 
 /** Returns the CPU time of the processes in a network namespace, and of their children that have ended. See proc_pid_stat(5). */
 function ticksIn(network: string | undefined): number {

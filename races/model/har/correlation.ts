@@ -5,8 +5,9 @@
 
 import type { HttpMessage, HttpRequest } from '../../../application/http/http-messages.ts';
 import { groupBy } from '../../../checkers/group-by.ts';
+import { urlDecoded } from '../../../harness/secrets/named-values.ts';
 import { isWords } from '../../serial/generated-values.ts';
-import { decoded, type Field, withFields } from '../fields.ts';
+import { type Field, withFields } from '../fields.ts';
 import { allValuesOf, type FoundValue, ValueIndex, withValues } from '../values.ts';
 import { collectionsOf, kindOf, namesId } from './id-kinds.ts';
 import { mayWrite } from './selection.ts';
@@ -105,7 +106,7 @@ export class Correlation {
   learn(request: HttpRequest, recorded: HttpMessage | undefined, current: HttpMessage): void {
     const values = allValuesOf(current);
     for (const found of values.filter(isAntiForgeryToken)) {
-      const value = found.path.startsWith('reply cookie') ? decoded(found.value) : found.value;
+      const value = found.path.startsWith('reply cookie') ? urlDecoded(found.value) : found.value;
       this.#antiForgeryTokens.set(plainNameOf(found), value).set('', value);
     }
     if (recorded === undefined) return;

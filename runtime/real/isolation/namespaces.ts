@@ -60,7 +60,8 @@ type CommandEvent =
 
 type Reply = CommandEvent | { readonly event?: undefined; readonly result?: unknown; readonly error?: string };
 
-const networkOf = (processId: number | string): string | undefined =>
+/** Identifies a process's network namespace. */
+export const networkOf = (processId: number | string): string | undefined =>
   orUndefined(() => readlinkSync(`/proc/${processId}/ns/net`));
 
 export class Namespaces {

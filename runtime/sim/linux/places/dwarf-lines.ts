@@ -1,5 +1,6 @@
 /** Maps addresses to source lines with the section .debug_line. See section 6.2 of DWARF 5. Versions 2 to 5 are read, in their 32-bit format. */
 import { isAbsolute, join } from 'node:path';
+import { firstWhere } from '../../../../checkers/binary-search.ts';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { type ElfFile, textAt } from '../functions/elf-file.ts';
 import { DwarfCursor } from './dwarf-cursor.ts';
@@ -42,13 +43,7 @@ const contentTypes = { path: 1, folder: 2 };
 
 /** Returns the index of the last item whose key is not above the address, or -1. */
 export function lastIndexAtOrBelow(length: number, keyAt: (index: number) => number, address: number): number {
-  let [low, high] = [0, length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (keyAt(middle) <= address) low = middle + 1;
-    else high = middle;
-  }
-  return low - 1;
+  return firstWhere(0, length, (index) => keyAt(index) > address) - 1;
 }
 
 const pathIn = (folder: string | undefined, name: string): string =>
