@@ -47,8 +47,9 @@ export class PairCheck {
   stagesDone = 0;
   /** The number of orders that it has run, whatever their outcome. */
   ordersDone = 0;
+  /** The checks of a single request share these, and with them what they learn about generated values. */
+  readonly serial: SerialRuns;
   readonly #test: RecordedTest;
-  readonly #serial: SerialRuns;
   readonly #comparison: Comparison;
   readonly #findings: Findings;
   /** Undefined until the serial runs have shown the statements. */
@@ -90,14 +91,9 @@ export class PairCheck {
       ...(changedRequests.length > 0 && { changedRequests }),
     };
     this.#test = test;
-    this.#serial = serial;
+    this.serial = serial;
     this.#comparison = new Comparison(test, pair, serial);
     this.#findings = findings;
-  }
-
-  /** The checks of a single request share these, and with them what they learn about generated values. */
-  get serial(): SerialRuns {
-    return this.#serial;
   }
 
   get isPlanned(): boolean {
@@ -252,10 +248,10 @@ export class PairCheck {
   async #plan(): Promise<StagedOrder[]> {
     const hasCopies = this.#test.trials.test.withTwoCopies !== undefined && this.pair.copies === undefined;
     if (this.earlier?.order.copies === 2 && !hasCopies) throw new Untestable('one-copy');
-    await this.#serial.prepare();
+    await this.serial.prepare();
     const orders = [
       ...(this.earlier === undefined ? [] : [{ ...this.earlier.order, stage: 'first-writes' } as const]),
-      ...(await plannedOrdersOf(this.pair, this.#serial, this.#test.background)),
+      ...(await plannedOrdersOf(this.pair, this.serial, this.#test.background)),
     ];
     // The other orders show whether the requests share a connection.
     return orders
@@ -316,7 +312,7 @@ export class PairCheck {
     if (expectsOnce && confirmed.order.holds.length === 0) return causeOfRepetition(confirmed, this.pair.form);
     const ofJobs = [first, second].flatMap(({ job }) => job?.sites ?? []);
     const backgroundSites = this.#test.background.sites.filter((site) => !ofJobs.includes(site));
-    const commits = commitsOf(await this.#serial.statementsOf(0)).filter(({ site }) => !backgroundSites.includes(site));
+    const commits = commitsOf(await this.serial.statementsOf(0)).filter(({ site }) => !backgroundSites.includes(site));
     const withHold = async (hold: HoldPoint) =>
       this.#explains ? this.#comparison.withHold(confirmed, hold) : inconclusive;
     const cause = await new RaceCause(this.label, confirmed, { withHold, commits, backgroundSites }).find();

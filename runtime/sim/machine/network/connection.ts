@@ -84,10 +84,10 @@ export class ConnectionEnd {
   peer: ConnectionEnd | undefined;
   /** The end at which a native program received the request for which it is writing, if that is known. */
   served: ConnectionEnd | undefined;
+  readonly remoteMachine: Machine;
   readonly #world: World;
   readonly #links: Links;
   readonly #traffic: Traffic;
-  readonly #to: Machine;
   readonly #outbound: OneWayLink;
   readonly #inbound: OneWayLink;
   readonly #unregister: () => void;
@@ -129,7 +129,7 @@ export class ConnectionEnd {
     this.#world = world;
     this.#links = world.stateOf(linksOf);
     this.#traffic = world.stateOf(trafficOf);
-    this.#to = to;
+    this.remoteMachine = to;
     this.#outbound = this.#links.between(machine, to);
     this.#inbound = this.#links.between(to, machine);
     this.#outbox = new Outbox(world, {
@@ -178,7 +178,7 @@ export class ConnectionEnd {
   static halfOpenIn(world: World): readonly HalfOpenConnection[] {
     return [...world.stateOf(callersOf)]
       .filter((end) => end.#isHalfOpen)
-      .map((end) => ({ from: end.owner.machine.id, to: end.#to.id, isUnanswered: end.#sentLast }));
+      .map((end) => ({ from: end.owner.machine.id, to: end.remoteMachine.id, isUnanswered: end.#sentLast }));
   }
 
   /** A segment that is still in flight would provoke a reset, and a FIN may already have announced the end. */
@@ -195,7 +195,7 @@ export class ConnectionEnd {
 
   /** Notes that the program speaks TLS. The traffic of a stand-in is decrypted before it enters the network. */
   markEncrypted(): void {
-    this.isEncrypted = this.#to.standIn === undefined && this.#to.entrance === undefined;
+    this.isEncrypted = this.remoteMachine.standIn === undefined && this.remoteMachine.entrance === undefined;
   }
 
   /** Sends bytes, and returns false if the writer must wait for `onWritable`. */
@@ -205,7 +205,7 @@ export class ConnectionEnd {
       this.owner.complete(() => onWritable(error), 0);
       return false;
     }
-    const { standIn, entrance } = this.#to;
+    const { standIn, entrance } = this.remoteMachine;
     const plain = standIn
       ? this.#decrypted(written, standIn)
       : entrance
@@ -215,7 +215,7 @@ export class ConnectionEnd {
     const bytes = this.#login?.isDone === false ? this.#login.fromClient(plain) : plain;
     if (!this.#sentLast) this.#applyConnectionFaults();
     this.#showToLogin(bytes);
-    const logRow = this.#traffic.sent(this, this.#to, bytes, this.#isCaller ? this.remote.port : undefined);
+    const logRow = this.#traffic.sent(this, this.remoteMachine, bytes, this.#isCaller ? this.remote.port : undefined);
     this.#gated?.fromServer(bytes, this.owner.now);
     const { random } = this.#outbound;
     const isSplit = random.chance(1, splitOneIn) && !this.isEncrypted && bytes.length > this.#links.unsplitBytesMax;
@@ -251,7 +251,8 @@ export class ConnectionEnd {
   /** A client of PostgreSQL asks first, and one of Redis starts with its handshake. */
   #decryptedForDatabase(bytes: Buffer): Buffer {
     const asks = this.#mayStartTls && isSslRequest(bytes);
-    if (asks || (this.#mayStartTls && isClientHello(bytes))) this.#terminator = new TlsTerminator(this.#to.id);
+    if (asks || (this.#mayStartTls && isClientHello(bytes)))
+      this.#terminator = new TlsTerminator(this.remoteMachine.id);
     this.#mayStartTls = false;
     if (this.#terminator === undefined) return bytes;
     if (asks) this.#terminator.consent('S');
@@ -259,7 +260,7 @@ export class ConnectionEnd {
     if (this.#terminator.problem !== undefined)
       this.#world.fail(
         SpecError.unsupported(
-          `the TLS handshake of ${this.owner.machine.id} with ${this.#to.id} failed: allow TLS 1.3 without verifying the certificate, or turn TLS off`,
+          `the TLS handshake of ${this.owner.machine.id} with ${this.remoteMachine.id} failed: allow TLS 1.3 without verifying the certificate, or turn TLS off`,
         ),
       );
     this.scheduleRead();
@@ -315,10 +316,6 @@ export class ConnectionEnd {
   /** Whether the receiver has got everything that the peer has sent. */
   get hasReadAll(): boolean {
     return this.#inbox.length === 0 && this.peer !== undefined && this.peer.#outbox.segments.length === 0;
-  }
-
-  get remoteMachine(): Machine {
-    return this.#to;
   }
 
   get isOpen(): boolean {
@@ -415,7 +412,7 @@ export class ConnectionEnd {
   };
 
   #send(content: Segment['content'], sizeBytes = 0, logRow = -1): void {
-    if (this.#to !== this.owner.machine) this.owner.machine.sentSegments++;
+    if (this.remoteMachine !== this.owner.machine) this.owner.machine.sentSegments++;
     const arrivesAt = this.#outbound.arrivalOf(this.owner.now);
     this.#unreadBytes += sizeBytes;
     if (this.#isSilent) return;
@@ -472,10 +469,10 @@ export class ConnectionEnd {
   }
 
   #findListener(): Listener | undefined {
-    const { forwarding } = this.#to;
-    const isForwarded = forwarding?.port === this.remote.port && this.#to !== this.owner.machine;
+    const { forwarding } = this.remoteMachine;
+    const isForwarded = forwarding?.port === this.remote.port && this.remoteMachine !== this.owner.machine;
     const { address, port } = isForwarded ? forwarding.to : this.remote;
-    const listeners = this.#world.stateOf(listenersOf).receivers(this.#to, address, port);
+    const listeners = this.#world.stateOf(listenersOf).receivers(this.remoteMachine, address, port);
     return chooseReceiver(listeners, this.#world.seed, this.local);
   }
 
@@ -484,7 +481,7 @@ export class ConnectionEnd {
     const { mainPorts, hasDistinctPorts } = this.#world.stateOf(sharedLocalhostOf);
     const isLocalClient = hasDistinctPorts && !mainPorts.has(this.owner.machine);
     const appearsLocal = isWildcard(address) ? isLocalClient : isLoopback(address);
-    if (!mainPorts.has(this.#to) || !appearsLocal || isLoopback(this.remote.address))
+    if (!mainPorts.has(this.remoteMachine) || !appearsLocal || isLoopback(this.remote.address))
       return { local: this.remote, remote: this.local };
     const loopback = address === '::1' || (isIpv6(address) && isIpv6Only) ? '::1' : '127.0.0.1';
     return {
@@ -505,7 +502,7 @@ export class ConnectionEnd {
     callee.peer = this;
     callee.isEncrypted = this.isEncrypted;
     callee.#listener = listener;
-    callee.#gated = this.#links.gates?.inboxFor(this.owner.machine, this.#to, {
+    callee.#gated = this.#links.gates?.inboxFor(this.owner.machine, this.remoteMachine, {
       isOpen: () => callee.isOpen,
       receive: (segment) => callee.#receive(segment),
       reset: this.#reset,
