@@ -2,6 +2,7 @@
 import { EventEmitter } from 'node:events';
 import type { Stats } from 'node:fs';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
+import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import { FileError, type Node } from '../../../disk/disk.ts';
 import { diskPathOf } from '../../machine/files/paths.ts';
@@ -82,12 +83,7 @@ class StatWatcher extends EventEmitter {
   }
 
   #find(): Node | undefined {
-    try {
-      return diskOf(this.#program.machine).find(this.#path).node;
-    } catch (error) {
-      if (error instanceof FileError) return undefined;
-      throw error;
-    }
+    return orUndefined(() => diskOf(this.#program.machine).find(this.#path).node, FileError);
   }
 
   #stats(): Stats {
