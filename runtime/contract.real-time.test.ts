@@ -1,7 +1,7 @@
 /**
  * The contract between a runtime and its nodes and clients, tested on every runtime. The nodes are puppets, which
  * perform the effects that clients request. A failed expectation inside a script fails the run, and with it the test.
- * contract-checks.test.ts covers the checks that a target declares.
+ * contract-checks.real-time.test.ts covers the checks that a target declares.
  */
 
 import { dirname, join } from 'node:path';

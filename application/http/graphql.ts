@@ -1,6 +1,6 @@
 /** GraphQL has one path and answers 200 to everything, so its requests and replies are distinguished by their bodies. */
 
-import type { Json } from '../values/exact-json.ts';
+import type { Json } from '../../history/value.ts';
 import { type HttpRequest, jsonOf, type ReplyKind } from './http-messages.ts';
 
 const token = /#.*|"""[\s\S]*?"""|"(?:\\.|[^"\\])*"|@?\w+|\S/g;

@@ -1,7 +1,8 @@
 /** HTTP messages as plain data. A body has one character for each byte. */
 
 import { orUndefined } from '../../harness/support/or-undefined.ts';
-import { type Json, parseJson } from '../values/exact-json.ts';
+import type { Json } from '../../history/value.ts';
+import { parseJson } from '../values/exact-json.ts';
 
 export interface HttpMessage {
   readonly headers: readonly (readonly [name: string, value: string])[];

@@ -1,5 +1,7 @@
 /** Parses JSON without rounding its numbers. */
 
+import type { Json } from '../../history/value.ts';
+
 /** A double keeps 15 digits, unless the exponent is extreme. */
 const mayBeRounded = /[\d.]{16}|\d[eE][+-]?\d/;
 const quoteOrNumber = /\\.|"|-?\d[\d.eE+-]*/g;
@@ -44,5 +46,3 @@ export function parseJson(text: string): Json {
   });
   return JSON.parse(quoted);
 }
-
-export type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };

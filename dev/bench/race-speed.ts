@@ -3,7 +3,7 @@
  * turn, until every pair has had its first stage and all findings are confirmed and explained.
  */
 
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { execa } from 'execa';
@@ -17,7 +17,9 @@ const ftest = (build: string, cwd: string, args: readonly string[]) =>
   execa(process.execPath, [join(build, 'dist/cli/main.js'), ...args], { cwd, reject: false });
 
 function firstStageOptionsOf(build: string): readonly string[] {
-  const source = readFileSync(join(build, 'races/search/race-search.ts'), 'utf8');
+  // Older builds have the second path.
+  const paths = ['races/search', 'explore/races'].map((folder) => join(build, folder, 'race-search.ts'));
+  const source = readFileSync(paths.find((path) => existsSync(path))!, 'utf8');
   if (source.includes('stagesMax')) return ['--stages', '1'];
   if (source.includes('stages.slice(0, 1)')) return [];
   throw new Error(`${build} has no --stages: limit it as docs/contributing/benchmarks.md shows`);

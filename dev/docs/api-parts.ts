@@ -3,14 +3,14 @@ import { anchorOf, code, wrapped } from './markdown.ts';
 
 /** The pages in docs/reference/api/, each with the source files that it covers. The first match applies. */
 const topics: Readonly<Record<string, RegExp>> = {
-  vitest: /^vitest|^engine\/test-runners/,
+  vitest: /^vitest|^test-runners/,
   assert: /^assert/,
   arbitraries: /^arbitraries/,
   checking: /^(checkers|harness\/scenarios\/scenario-result|history-check|engine\/check)/,
   histories: /^history/,
   'state-machines': /^node-contract(?!\/fault)|run-node/,
   defining:
-    /^(node-contract|harness\/(systems|sql|scenarios|spec\/(fault|resolved-test|test-parts)|generators|support\/random)|engine\/config|nemesis|workloads|runtime|targets)/,
+    /^(node-contract|application\/sql|harness\/(systems|scenarios|parts|spec\/fault|run\/resolved-test|results\/integrity-violation|generators|support\/random)|engine\/config|nemesis|workloads|runtime|targets)/,
   running: /^/,
 };
 
@@ -63,7 +63,7 @@ export function apiPart(name: string): string | undefined {
   return listed.map((each) => section(each, all, link)).join('\n\n');
 }
 
-const isChecker = ({ file }: Declaration): boolean => file.startsWith('checkers/') && !file.startsWith('races/serial/');
+const isChecker = ({ file }: Declaration): boolean => file.startsWith('checkers/');
 
 /** Describes a declaration. Fields that another entry or the table of options describes are only named. */
 function section(declaration: Declaration, all: readonly Declaration[], link: (other: Declaration) => string): string {
@@ -76,7 +76,7 @@ function section(declaration: Declaration, all: readonly Declaration[], link: (o
     );
     const describingType =
       owners.find((each) => each.name === member.owner) ??
-      owners.findLast(({ name }) => name.endsWith('System')) ??
+      owners.findLast(({ name }) => /(?<!Container)System$|^ServerDefinition$/.test(name)) ??
       owners[0];
     return member.owner === undefined || describingType === declaration ? undefined : `As in ${link(describingType!)}`;
   };

@@ -45,7 +45,7 @@ const commandsIn = (shell) =>
 
 const blocksIn = (page, language) => codeBlocks(page).filter((block) => block.language === language);
 
-/** docker-docs.test.ts runs late-store. */
+/** docker-docs.real-time.test.ts runs late-store. */
 const needsServers = (words) =>
   words.some((word) => ['docker', 'namespace', 'late-store', '--compose', '--image', '--program-dir'].includes(word)) ||
   realSystems.has(words[words[0] === 'explore' ? 1 : 0]);

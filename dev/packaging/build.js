@@ -74,6 +74,17 @@ const commands = {
   },
 };
 
+/** Gives config files the library of the bundle that loads them. */
+const ownLibrary = {
+  name: 'own-library',
+  setup({ onResolve }) {
+    const loader = join(root, 'engine/config/config.ts');
+    onResolve({ filter: /^ftest$/ }, ({ importer }) =>
+      importer === loader ? { path: join(root, 'index.ts') } : undefined,
+    );
+  },
+};
+
 /** Refers to the bundle of the views instead of including them. */
 const separateViews = {
   name: 'separate-views',
@@ -141,7 +152,14 @@ async function bundle(entryPoints) {
       minify: true,
       define: { 'process.env.NODE_ENV': '"production"', 'process.env.DEV': '""' },
     }),
-    plugins: [commands, separateViews, ownPlace, requiredBuiltins, dockerPackages(`${distMark}vendor/docker.cjs`)],
+    plugins: [
+      commands,
+      separateViews,
+      ownLibrary,
+      ownPlace,
+      requiredBuiltins,
+      dockerPackages(`${distMark}vendor/docker.cjs`),
+    ],
     metafile: true,
     write: false,
   });

@@ -109,7 +109,7 @@ async function load(path: string): Promise<LoadedConfig> {
   }
 }
 
-/** Loads what a config file gets when it imports 'ftest'. Node resolves a package's own name to the running copy. */
+/** Loads what a config file gets when it imports 'ftest'. A package's own name resolves to the running copy. */
 export const publicModule = (): Promise<object> => import('ftest');
 
 /** Evaluates the file and returns its default export. Its imports of 'ftest' resolve to the running copy. */

@@ -27,7 +27,7 @@ export interface Obstacle {
   readonly variables: readonly string[];
 }
 
-export interface TrialResult {
+export interface AttemptResult {
   readonly obstacles: readonly Obstacle[];
   /** The status of the reply to `GET /`. It is defined if there are no obstacles. */
   readonly status: number | undefined;
@@ -38,7 +38,7 @@ const systemSchemas = sqlDescriptors.flatMap((each) => each.systemSchemas).map((
 const anyTable = `SELECT 1 FROM information_schema.tables WHERE table_type = 'BASE TABLE'
   AND table_schema NOT IN (${systemSchemas.join(', ')}) LIMIT 1`;
 
-export class TrialStart {
+export class StartCheck {
   readonly #target: ServerDefinition;
   readonly #obstacles: Obstacle[] = [];
   readonly #variables = new Set<string>();
@@ -57,7 +57,7 @@ export class TrialStart {
   }
 
   /** Rejects only if ftest itself fails. */
-  async run(): Promise<TrialResult> {
+  async run(): Promise<AttemptResult> {
     for (let isDone = false; !isDone; ) {
       isDone = await this.#start().then(
         () => true,

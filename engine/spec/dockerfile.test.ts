@@ -36,3 +36,7 @@ test.each([
 test.each(['', 'FROM\nEXPOSE\nCMD', '{% if docker %}'])('finds nothing in %j', (text) => {
   expect(parseDockerfile(text)).toMatchObject({ images: [], ports: [], entrypoint: '', command: '' });
 });
+
+test('a here-document inside quotes hides no later instruction', () => {
+  expect(parseDockerfile('FROM node\nRUN echo "cat <<EOF" > x\nEXPOSE 80\n').ports).toEqual([80]);
+});

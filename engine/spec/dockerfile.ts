@@ -1,8 +1,6 @@
 /**
  * Reads the instructions of all stages of a Dockerfile, for `ftest init`. Variables are not replaced, not even those of `ARG`.
- *
- * The parser handles the `escape` directive, continuations, and here-documents. It takes every word of `RUN` that starts with `<<` for
- * a here-document, even inside quotes, and then misses the later instructions.
+ * The parser handles the `escape` directive, continuations, and here-documents.
  */
 import { DockerfileParser } from 'dockerfile-ast';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
@@ -21,8 +19,14 @@ export interface Dockerfile {
   readonly command: unknown;
 }
 
+/** The parser takes every `<<WORD` for a here-document, even inside quotes, and would then miss all later instructions. */
+function withoutFalseHereDocuments(text: string): string {
+  const lines = new Set(text.split('\n').map((line) => line.trim()));
+  return text.replace(/<<(?=-?["']?(\w+))/g, (operator, word: string) => (lines.has(word) ? operator : '< <'));
+}
+
 export function parseDockerfile(text: string): Dockerfile {
-  const instructions = DockerfileParser.parse(text).getInstructions();
+  const instructions = DockerfileParser.parse(withoutFalseHereDocuments(text)).getInstructions();
   const all = (keyword: string) => instructions.filter((each) => each.getKeyword() === keyword);
   const firstArguments = (keyword: string) => all(keyword).flatMap((each) => each.getArguments()[0]?.getValue() ?? []);
   const lastCommand = (keyword: string): unknown => {

@@ -7,6 +7,12 @@ import { SpecError } from '../diagnostics/bad-input.ts';
 import type { Endpoint } from './server-definition.ts';
 import type { Credentials } from './tls.ts';
 
+/** An address at which a server listens. */
+export interface BoundAddress {
+  readonly address: string;
+  readonly port: number;
+}
+
 /** An address that this machine can connect to. */
 export interface Reachable {
   readonly host: string;
@@ -68,10 +74,4 @@ export function reachAmong(
       `clients cannot reach ${address}: the client ports of ${onHost.map(({ endpoint }) => endpoint.node).join(', ')} are ${ports}; add the port to clientPorts, or to the node's ports`,
     );
   };
-}
-
-/** An address at which a server listens. */
-export interface BoundAddress {
-  readonly address: string;
-  readonly port: number;
 }

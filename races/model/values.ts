@@ -8,10 +8,10 @@ import {
   jsonOf,
 } from '../../application/http/http-messages.ts';
 import { keyPatternOf } from '../../application/statements/redis-footprint.ts';
-import type { Json } from '../../application/values/exact-json.ts';
 import { getOrInsert } from '../../checkers/group-by.ts';
 import { urlDecoded } from '../../harness/secrets/named-values.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
+import type { Json } from '../../history/value.ts';
 import type { Field } from './fields.ts';
 import { inputsOf, linksOf, otherFieldsOf } from './page-values.ts';
 

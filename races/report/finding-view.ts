@@ -1,9 +1,9 @@
 /** The pane of one finding in the report of a search for races. */
 
 import type { Reply } from '../../application/http/http-messages.ts';
-import type { Json } from '../../application/values/exact-json.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { displayText, plural, truncate } from '../../history/display.ts';
+import type { Json } from '../../history/value.ts';
 import { causeView, withCodeSpans } from '../../reports/application/cause-view.ts';
 import type { LaneView } from '../../reports/html/lane-view.ts';
 import { type Markup, markup, type Part } from '../../reports/html/markup.ts';

@@ -27,6 +27,18 @@ export const smallClockShiftMs = 1300;
 /** A whole trial is one step of a scenario, and may skip several days. */
 const trialMsMax = 7 * 86_400_000;
 
+/**
+ * A trial without a checkpoint also repeats the test's earlier requests, and its confirmations can get source lines from stack tags. The supervisor
+ * therefore pays much sooner. The size of the code counts too, because a bundle is a single file.
+ */
+const trialNodejsMin = { start: 6000, sourceBytes: 4 * 2 ** 20 };
+
+/** Whether trials run their Node.js programs under the supervisor, given the cost of the first. */
+function supervisesTrials(cost: RunCost | undefined): boolean {
+  const { nodejsStarts = {}, sourceBytes = 0 } = cost ?? {};
+  return sumOf(nodejsStarts) >= trialNodejsMin.start || sourceBytes >= trialNodejsMin.sourceBytes;
+}
+
 function seedOf({ seed }: TestSpec, boot: Boot): number {
   const offset = typeof boot === 'string' ? seedOffsets[boot] : seedOffsets.confirming + 1 + boot.extraSeed;
   return (seed + offset) >>> 0;
@@ -104,16 +116,4 @@ export class Boots {
       this.confirmsHarvestInOther || (this.otherLoadsStackTags && (this.isSupervised || !this.#hasPlainNodejs));
     return boot === 'confirming' && hasStackTags && hasLinesInOther ? 'other' : boot;
   }
-}
-
-/**
- * A trial without a checkpoint also repeats the test's earlier requests, and its confirmations can get source lines from stack tags. The supervisor
- * therefore pays much sooner. The size of the code counts too, because a bundle is a single file.
- */
-const trialNodejsMin = { start: 6000, sourceBytes: 4 * 2 ** 20 };
-
-/** Whether trials run their Node.js programs under the supervisor, given the cost of the first. */
-function supervisesTrials(cost: RunCost | undefined): boolean {
-  const { nodejsStarts = {}, sourceBytes = 0 } = cost ?? {};
-  return sumOf(nodejsStarts) >= trialNodejsMin.start || sourceBytes >= trialNodejsMin.sourceBytes;
 }

@@ -1,8 +1,8 @@
 /** Describes the differences in one table in one line. */
 
-import type { Json } from '../../application/values/exact-json.ts';
 import { withCredentialsMasked } from '../../harness/secrets/secrets.ts';
 import { displayList, plural, truncate } from '../../history/display.ts';
+import type { Json } from '../../history/value.ts';
 import { parsed } from '../serial/facts.ts';
 import type { Row, RowDifference, TableDifference } from '../serial/outcome.ts';
 

@@ -1,7 +1,7 @@
 /** Checks that an experiment has not changed what its requests do. */
 
 import { overlaps, resourcesOf } from '../../application/statements/access.ts';
-import type { Json } from '../../application/values/exact-json.ts';
+import type { Json } from '../../history/value.ts';
 import { mayBeginJob } from '../model/jobs.ts';
 import type { Background, Statement } from '../model/trial.ts';
 import { isWords } from '../serial/generated-values.ts';

@@ -5,9 +5,9 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { resourcesOf } from '../../application/statements/access.ts';
-import type { Json } from '../../application/values/exact-json.ts';
 import { groupBy } from '../../checkers/group-by.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
+import type { Json } from '../../history/value.ts';
 import type { Change, Row } from '../serial/outcome.ts';
 import type { Suspect } from './comparison.ts';
 

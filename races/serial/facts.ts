@@ -1,7 +1,8 @@
 /** Puts changes into a form that does not depend on generated values, or on the order of fields. */
 
-import { type Json, parseJson } from '../../application/values/exact-json.ts';
+import { parseJson } from '../../application/values/exact-json.ts';
 import { countEach, getOrInsert, groupBy } from '../../checkers/group-by.ts';
+import type { Json } from '../../history/value.ts';
 import { includesRow } from './background-rows.ts';
 import { type DataRules, matcherOf } from './generated-values.ts';
 import type { Change, Effects, Row, RunContext } from './outcome.ts';

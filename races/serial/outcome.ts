@@ -1,7 +1,7 @@
 /** The outcome of one execution of some requests, and the differences between two outcomes. */
 
 import type { Reply } from '../../application/http/http-messages.ts';
-import type { Json } from '../../application/values/exact-json.ts';
+import type { Json } from '../../history/value.ts';
 
 export type Row = Readonly<Record<string, Json>>;
 

@@ -22,7 +22,7 @@ import { Participants } from './scripts/participants.ts';
 import { moveSequences } from './sequence-moves.ts';
 import type { TrialSetting } from './setting.ts';
 import { followUpMs } from './statement-watch.ts';
-import { TrialStart } from './trial-start.ts';
+import { StartCheck } from './trial-start.ts';
 import { UserTest } from './user-test.ts';
 
 /** Covers the quiet period after the last work. */
@@ -35,7 +35,7 @@ export class ExperimentRun {
   readonly #application: Application;
   readonly #exchanges = new Exchanges();
   readonly #checkpoints: ReadonlySet<string>;
-  readonly #start = new TrialStart();
+  readonly #start = new StartCheck();
 
   constructor(setting: TrialSetting, experiment: Experiment, data: DataWatch) {
     this.#setting = setting;

@@ -31,7 +31,7 @@ import type { TrialSetting } from './setting.ts';
 import type { ExpectedRequest } from './sources/sender.ts';
 import { followUpMs, StatementWatch, untilQuiet } from './statement-watch.ts';
 import { withStoredReads } from './stored-reads.ts';
-import { TrialStart } from './trial-start.ts';
+import { StartCheck } from './trial-start.ts';
 import { UncomparedDataWatch } from './uncompared-data.ts';
 import { UserTest } from './user-test.ts';
 
@@ -59,7 +59,7 @@ export class Recorder {
   readonly #application: Application;
   readonly #watch: StatementWatch;
   readonly #hasWorkers: boolean;
-  readonly #start = new TrialStart();
+  readonly #start = new StartCheck();
   readonly #strayWork = new Map<string, Statement>();
   #requests: RecordedRequest[] = [];
   #directStatements = 0;

@@ -1,5 +1,5 @@
 /** The start of a trial. A harvest may step the wall clocks after it, which must not change how long ago it was. */
-export class TrialStart {
+export class StartCheck {
   readonly #wallMs = Date.now();
   readonly #monotonicMs = performance.now();
 

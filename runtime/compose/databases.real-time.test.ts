@@ -17,6 +17,8 @@ test.each([
   [inShell('"$PASSWORD"')],
   [inShell(braced('PASSWORD:-other'))],
   [inShell(braced('UNSET:-sesame'))],
+  [inShell(braced('PASSWORD:?"unset"'))],
+  [inShell('$(cat "/secret")')],
   [inShell('$(cat /secret)')],
   [inShell('"$(cat $FILE)"')],
 ])('finds the password in %j', (command) => {

@@ -35,13 +35,17 @@ function expand(word: string, plan: NodePlan): string {
     .replace(/\$\((?:cat |<)\s*([^\s)]+)\)/g, (_, path: string) => mountedTextOf(plan, path)?.trimEnd() ?? '');
 }
 
+/** Removes the quotes inside `${…}` and `$(…)`, at which the word would otherwise be split before it is expanded. */
+const withPlainSubstitutions = (word: string): string =>
+  word.replace(/\$(?:\{[^}]*\}|\([^)]*\))/g, (substitution) => substitution.replace(/["']/g, ''));
+
 /** Splits a script into words too, with `;` after each statement. */
 function wordsOf(plan: NodePlan): readonly string[] {
   const words = [...(plan.entrypoint ?? []), ...(plan.command ?? [])];
   const scriptAt = words.findIndex((_, i) => /^-\w*c$/.test(words[i - 1] ?? '') && /sh$/.test(words[i - 2] ?? ''));
   if (scriptAt < 0) return words;
   return statementsIn(words[scriptAt]!, 'script').flatMap((statement) => [
-    ...statement.words.map((word) => unquoted(word, (text) => expand(text, plan))),
+    ...statement.words.map((word) => unquoted(withPlainSubstitutions(word), (text) => expand(text, plan))),
     ';',
   ]);
 }

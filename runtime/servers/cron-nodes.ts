@@ -7,6 +7,22 @@ import type { NodePlan } from '../../harness/systems/server-definition.ts';
 import { truncate } from '../../history/display.ts';
 import type { Sandbox } from '../pods/sandbox.ts';
 
+/** One run of a cron command. */
+export interface CronRun {
+  /** The sender of its statements, such as `sweep1`. It is not one of the cluster's `nodes`. */
+  readonly node: string;
+  /** Resolves with undefined for exit code 0, and otherwise with a clause that has the code and the last line of output. */
+  readonly ended: Promise<string | undefined>;
+  /** Resolves once the run has ended. */
+  kill(): Promise<void>;
+}
+
+/** The commands in the target's `cron`. */
+export interface CronCommands {
+  /** Throws outside the simulator, and if that copy is still running. */
+  start(name: string, copy: 0 | 1): CronRun;
+}
+
 const lineLengthMax = 200;
 /** The frames of a stack trace may follow it. */
 const errorLine = /^\S*(?:error|exception)\b|^fatal\b/i;
@@ -67,20 +83,4 @@ export class CronNodes implements CronCommands {
 function describeExit(code: number, lastLine: string): string {
   const output = truncate(maskSecrets(stripVTControlCharacters(lastLine)), lineLengthMax);
   return output === '' ? `exited with code ${code}` : `exited with code ${code}: ${output}`;
-}
-
-/** One run of a cron command. */
-export interface CronRun {
-  /** The sender of its statements, such as `sweep1`. It is not one of the setting's `nodes`. */
-  readonly node: string;
-  /** Resolves with undefined for exit code 0, and otherwise with a clause that has the code and the last line of output. */
-  readonly ended: Promise<string | undefined>;
-  /** Resolves once the run has ended. */
-  kill(): Promise<void>;
-}
-
-/** The commands in the target's `cron`. */
-export interface CronCommands {
-  /** Throws outside the simulator, and if that copy is still running. */
-  start(name: string, copy: 0 | 1): CronRun;
 }

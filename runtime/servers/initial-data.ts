@@ -45,6 +45,19 @@ export async function removeInitialData(): Promise<void> {
   for (const folder of [entryFolder(), emptyEntryFolder()]) await rm(folder, { recursive: true, force: true });
 }
 
+export interface GeneratedFile {
+  /** An absolute path. */
+  readonly path: string;
+  readonly mode: number;
+  readonly bytes: Buffer;
+}
+
+/** The data of a database after its migration. */
+export interface MigratedData {
+  readonly volumes: readonly (readonly TreeEntry[])[];
+  readonly prepared: PreparedData | undefined;
+}
+
 export interface MigrationOutcome {
   /** Whether the migration has got the target's database in place of SQLite. */
   hasReplacedSqlite?: boolean;
@@ -276,17 +289,4 @@ async function save(entry: string, data: unknown): Promise<void> {
   const entries = await Promise.all(paths.map(async (path) => ({ path, time: (await stat(path)).mtimeMs })));
   for (const { path } of entries.sort((a, b) => b.time - a.time).slice(cachedArchivesMax))
     await rm(path, { force: true });
-}
-
-export interface GeneratedFile {
-  /** An absolute path. */
-  readonly path: string;
-  readonly mode: number;
-  readonly bytes: Buffer;
-}
-
-/** The data of a database after its migration. */
-export interface MigratedData {
-  readonly volumes: readonly (readonly TreeEntry[])[];
-  readonly prepared: PreparedData | undefined;
 }

@@ -9,8 +9,8 @@ import {
   type ReplyKind,
   textOf,
 } from '../../application/http/http-messages.ts';
-import type { Json } from '../../application/values/exact-json.ts';
 import type { ServerDefinition } from '../../harness/systems/server-definition.ts';
+import type { Json } from '../../history/value.ts';
 
 /** With real processes, the port differs between runs. */
 const ownOrigin = /(?:https?:\/\/|https?%3A%2F%2F)(?:localhost|127\.0\.0\.1)(?:(?::|%3A)\d+)?/gi;

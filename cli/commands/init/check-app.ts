@@ -1,6 +1,6 @@
 /** `ftest init --check`: starts the applications of the config file, and prints each obstacle with its edit. */
 import { findConfig } from '../../../engine/config/config.ts';
-import { type Obstacle, TrialStart } from '../../../engine/runs/start-check.ts';
+import { type Obstacle, StartCheck } from '../../../engine/runs/start-check.ts';
 import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { isInformative } from '../../../harness/results/log-tail.ts';
@@ -27,7 +27,7 @@ export async function checkApp(project: Project): Promise<ExitCode> {
   let code: ExitCode = exitCodes.valid;
   for (const target of applications) {
     printProgress(`starting ${target.name}`);
-    const { obstacles, status } = await new TrialStart(target, printProgress).run();
+    const { obstacles, status } = await new StartCheck(target, printProgress).run();
     const parts =
       obstacles.length === 0
         ? [

@@ -1,7 +1,7 @@
 /** Repeats a request until it is refused, to reach a limit that its test does not. */
 
 import { overlaps, resourcesOf } from '../../../application/statements/access.ts';
-import type { Json } from '../../../application/values/exact-json.ts';
+import type { Json } from '../../../history/value.ts';
 import type { Change } from '../../serial/outcome.ts';
 import { withFields } from '../fields.ts';
 import type { RecordedRequest } from '../trial.ts';

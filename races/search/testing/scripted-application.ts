@@ -1,8 +1,8 @@
 /** Describes an application in memory together with its test, so that a search for races needs no simulator. */
 
 import type { Reply } from '../../../application/http/http-messages.ts';
-import type { Json } from '../../../application/values/exact-json.ts';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
+import type { Json } from '../../../history/value.ts';
 import type { HarvestedRequest } from '../../model/harvest/harvest.ts';
 import type { SkippedTimers } from '../../model/jobs.ts';
 import type { RequestSource } from '../../model/request-source.ts';

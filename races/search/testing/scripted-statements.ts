@@ -4,8 +4,8 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Json } from '../../../application/values/exact-json.ts';
 import type { Verb } from '../../../harness/recording/decoded-request.ts';
+import type { Json } from '../../../history/value.ts';
 import type { Statement } from '../../model/trial.ts';
 import type { Change, Row } from '../../serial/outcome.ts';
 

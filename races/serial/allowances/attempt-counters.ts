@@ -1,9 +1,9 @@
 /** Recognizes the places that count attempts. A request that is refused or interrupted may still count there. */
 
 import type { Reply } from '../../../application/http/http-messages.ts';
-import type { Json } from '../../../application/values/exact-json.ts';
 import { isTime } from '../../../application/values/times.ts';
 import { groupBy } from '../../../checkers/group-by.ts';
+import type { Json } from '../../../history/value.ts';
 import { differencesOf } from '../differences.ts';
 import { parsed } from '../facts.ts';
 import type { DataRules } from '../generated-values.ts';

@@ -1,7 +1,7 @@
 /** Recognizes a reply that may be a refusal despite its status, such as a form that is shown again. */
 
 import type { Reply } from '../../../application/http/http-messages.ts';
-import type { Json } from '../../../application/values/exact-json.ts';
+import type { Json } from '../../../history/value.ts';
 import type { Outcome } from '../outcome.ts';
 
 /** The replies to one request in serial runs. */

@@ -1,7 +1,7 @@
 /** The differences that follow from running a job later, on each node, or not at all. */
 
-import type { Json } from '../../../application/values/exact-json.ts';
 import { msOfTime } from '../../../application/values/times.ts';
+import type { Json } from '../../../history/value.ts';
 import { type Fact, factsOf } from '../facts.ts';
 import type { DataRules } from '../generated-values.ts';
 import type { Effects, RowDifference, TableDifference } from '../outcome.ts';

@@ -3,7 +3,7 @@
  * the two either repeats the mail or loses it.
  */
 
-import type { Json } from '../../../application/values/exact-json.ts';
+import type { Json } from '../../../history/value.ts';
 import type { Change, Effects, RowDifference, TableDifference } from '../outcome.ts';
 import { matchesCall } from '../routes.ts';
 import { mailServices } from './libraries.ts';

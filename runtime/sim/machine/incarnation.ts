@@ -13,10 +13,10 @@ import type { World } from './world.ts';
 /** A slowed machine runs for a part of each such period, as under a CPU quota. */
 const throttlePeriodNs = 100 * nsPerMs;
 
-/** A host with an address and clocks. It outlives the programs that run on it. */
 /** `realFile` is the file to which `id` resolves on the real disk, if any. */
 export type ModuleCheck = (module: { id: string; from: string; realFile?: string | undefined }) => void;
 
+/** A host with an address and clocks. It outlives the programs that run on it. */
 export class Machine {
   readonly world: World;
   readonly id: string;

@@ -6,7 +6,8 @@ import { type Statement, statementsIn, unquoted } from '../../../../harness/supp
 /** A program and its arguments. `$PORT` stands for the port to listen on. */
 export type Command = readonly string[];
 
-const separator = /^(?:|&&|\|\||;;|[;&\n])$/;
+const separator = /^(?:|&&|\|\||;;|[;&\n({])$/;
+const punctuation = /^(?:[(){}]|;;|else)$/;
 /** Variable assignments, and programs that only start the rest of the command. */
 const launcher = /^(?:\w+=.*|exec|(?:.*\/)?(?:env|tini|dumb-init)|cross-env|dotenv|env-cmd|npx|--)$/;
 
@@ -17,13 +18,18 @@ export const shellLineOf = (command: Command): string => command.map(shellWord).
 /** Replaces `${NAME:-default}` with the default. */
 export const withDefaultValues = (text: string): string => text.replace(/\$\{\w+:?[-=]([^{}]*)\}/g, '$1');
 
-/** Lists the commands of a script in order. It skips those that directly follow a pipe, a bracket, or a keyword such as `then`. */
+/** Lists the commands of a script in order. It skips those that directly follow a pipe, the label of a case, or a keyword such as `then`. */
 export function commandsIn(script: string): readonly Command[] {
   const text = withDefaultValues(script.replaceAll('\\\n', ' ').replace(/\$\{PORT\b[^}]*\}/g, '$PORT'));
   const statements = statementsIn(text, 'script');
-  const isCaseLabel = ({ line }: Statement, next?: Statement): boolean => next?.words[0] === ')' && next.line === line;
+  const hasCase = statements.some(({ words }) => words[0] === 'case');
+  const isCaseLabel = ({ line }: Statement, next?: Statement): boolean =>
+    hasCase && next?.words[0] === ')' && next.line === line;
   return statements
-    .filter((each, i) => separator.test(each.after) && !isCaseLabel(each, statements[i + 1]))
+    .filter(
+      (each, i) =>
+        separator.test(each.after) && !punctuation.test(each.words[0]!) && !isCaseLabel(each, statements[i + 1]),
+    )
     .flatMap(({ words }) => withoutLaunchers(words.map((word) => unquoted(word))));
 }
 
