@@ -74,7 +74,8 @@ describe.each(Object.keys(searchKinds))('a stored search of the kind %s', (name)
     expect(list).toContain(`/runs/${run}/index.html`);
     expect(list).not.toContain('<b>');
     expect(await (await get(`/runs/${run}/index.html`)).text()).toContain(text);
-    expect(await (await get(`/tests/${name}`)).text()).toContain(trend);
+    expect(await (await get(/href="(\/tests\/[^"]+)/.exec(list)[1])).text()).toContain(trend);
+    expect((await get(`/tests/${name}?target=other`)).status).toBe(404);
     for (const path of [`/runs/${run}/playground.html`, `/compare?run=${run}&run=${run}`])
       expect((await get(path)).status, path).toBe(400);
   });

@@ -95,12 +95,16 @@ function searchForm(runs: readonly StoredRunSummary[], { words, state, target, w
 
 const hasOps = ({ measures, isScenario }: StoredRunSummary): boolean => !measures && !isScenario;
 
+/** The searches of different suites share a folder. */
+const testUrl = ({ series, target, measures }: StoredRunSummary): string =>
+  `/tests/${pathTo(series)}${measures ? `?${new URLSearchParams({ target })}` : ''}`;
+
 function runTable(runs: readonly StoredRunSummary[]): Markup {
   const showsOps = runs.some(hasOps);
   const rows = runs.map((run) => [
     markup`<a href="${runUrl(run)}">${whenOf(run)}</a>`,
     stateLabel(run.state),
-    markup`<a href="/tests/${pathTo(run.series)}">${displayText(`${run.target}, ${run.workload}`)}</a>`,
+    markup`<a href="${testUrl(run)}">${displayText(`${run.target}, ${run.workload}`)}</a>`,
     displayText(run.bug === null ? run.nemesis : `${run.nemesis}, bug ${run.bug}`),
     truncate(displayText(run.reason), reasonLengthMax),
     run.measures

@@ -123,7 +123,10 @@ class StorePages {
       };
       this.send(response, 200, 'Runs', runsPage(await this.#runs.list(), filter));
     } else if (kind === 'tests' && parts.length === 1) {
-      const runs = (await this.#runs.list()).filter(({ series }) => series === parts[0]);
+      const chosen = searchParams.get('target');
+      const runs = (await this.#runs.list()).filter(
+        ({ series, target }) => series === parts[0] && target === (chosen ?? target),
+      );
       if (runs.length === 0) throw notFound('such test');
       this.send(response, 200, parts[0]!, testPage(parts[0]!, runs));
     } else if (kind === 'compare' && parts.length === 0) await this.#compare(searchParams.getAll('run'), response);

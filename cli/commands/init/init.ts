@@ -38,7 +38,11 @@ const warn = (message: string): void => void process.stderr.write(`${displayText
 
 /** Writes all files, or none if any of them exists. */
 export async function initCommand(options: Options<'init'>): Promise<ExitCode> {
-  const project = recognizeProject('.', warn);
+  const problems: string[] = [];
+  const project = recognizeProject('.', (problem) => {
+    problems.push(problem);
+    warn(problem);
+  });
   if (options.devcontainer) {
     process.stdout.write(await initDevcontainer(project ?? blankProject('.'), options));
     return exitCodes.valid;
@@ -73,6 +77,11 @@ export async function initCommand(options: Options<'init'>): Promise<ExitCode> {
     throw BadInput.missingValue(whyUnrecognized(project));
   if (kind === 'app')
     return initApp(project ?? blankProject('.'), options.check === true, prompts ? streams : undefined);
+  // The template's files would stop a later init, which could recognize the application.
+  if (kind === undefined && problems.length > 0)
+    throw BadInput.invalidValue(
+      'init has written nothing, because it could not read the project: correct that, or pass --kind',
+    );
   if (kind === undefined)
     process.stderr.write(`${whyUnrecognized(project)}\nFor a replicated server, pass --kind cluster.\n\n`);
   const flags = { ...options, kind };

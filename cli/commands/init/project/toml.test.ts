@@ -1,4 +1,5 @@
 /** Tests what init reads from each kind of TOML file. */
+import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { mentioning } from '../../../../dev/testing/error-with.ts';
 import { folderWith } from '../../../../targets/real/databases/testing/target.ts';
@@ -87,4 +88,10 @@ test('a malformed file gets one warning with its line, and the other files still
   const { code, stdout, stderr } = await ftestHere(['init'], { cwd });
   expect({ code, stdout }).toEqual({ code: 0, stdout: mentioning('Flask', 'PostgreSQL') });
   expect(stderr.match(/pyproject\.toml:\d+/g)).toEqual(['pyproject.toml:2']);
+});
+
+test('a malformed file that hides the application leaves no template behind', async () => {
+  const cwd = folderWith({ 'pyproject.toml': '[project]\nname = shop' });
+  expect(await ftestHere(['init'], { cwd })).toMatchObject({ code: 254, stderr: mentioning('pyproject.toml:2') });
+  expect(readdirSync(cwd)).toEqual(['pyproject.toml']);
 });
