@@ -77,7 +77,7 @@ describe('a search for races', () => {
       withTwoCopies,
       { stages: 1 },
     );
-    expect(findings).toMatchObject([{ kind: 'error' }]);
+    expect(findings).toMatchObject([{ kind: 'state', order: { copies: 2 } }, { kind: 'error' }]);
     expect(gaps.map(({ code }) => code).filter((code) => code.endsWith('-limit'))).toEqual(['stage-limit']);
   });
 
