@@ -71,10 +71,11 @@ function remainingDelayMs({ faults, time }: PastLoad): number {
 /** Linux's TCP_TIMEOUT_INIT and TCP_RTO_MAX. */
 const retransmissionMs = { first: 1000, max: 120_000 };
 
-/** Faults that drop packets, with the fault that ends each. */
-const inverses: ReadonlyMap<string, string> = new Map(
-  faultsWhere(({ needs }) => needs.includes('packet-filter')).map((f) => [f, inverseOf(f)]),
-);
+/** Returns the fault that ends `f`, if `f` drops packets. */
+function inverseIfDropping(f: string): string | undefined {
+  const [dropping] = faultsWhere(({ needs }) => needs.includes('packet-filter')).filter((name) => name === f);
+  return dropping && inverseOf(dropping);
+}
 
 /**
  * TCP doubles its retransmission timeout after each loss (RFC 6298, section 5.5), so a link that was blocked for some
@@ -87,7 +88,7 @@ function tcpBackoffMs({ faults, time }: PastLoad): number {
   let retransmittedByMs = Number.NEGATIVE_INFINITY;
   faults.forEach(({ f, time: lineNs }, line) => {
     const nowMs = lineNs / 1e6;
-    const inverse = inverses.get(f);
+    const inverse = inverseIfDropping(f);
     const isCompletion = line % 2 === 1;
     if (inverse !== undefined) {
       if (pendingInverses.size === 0 && nowMs > retransmittedByMs) blockedSinceMs = nowMs;

@@ -1,5 +1,3 @@
-import { addTo } from '../../checkers/group-by.ts';
-
 /** The replacement for a secret. */
 export const secretMask = '***';
 
@@ -33,7 +31,9 @@ export class ValueMask {
     this.#values.add(value);
     const [hash, start] = [hashAt(value, 0), value.slice(0, startLength)];
     this.#lengths.set(hash, (this.#lengths.get(hash) ?? new Set<number>()).add(value.length));
-    addTo(this.#byStart, start, value);
+    const similar = this.#byStart.get(start) ?? [];
+    similar.push(value);
+    this.#byStart.set(start, similar);
   }
 
   /** Also masks a value whose end has been cut off. */
