@@ -59,6 +59,7 @@ export { BadInput, type BadInputCode, SpecError } from './harness/diagnostics/ba
 export { defineScenario } from './harness/parts/scenario-workload.ts';
 export type { Nemesis, Workload } from './harness/parts/test-parts.ts';
 export type { StatementError, StatementResult, Verb } from './harness/recording/decoded-request.ts';
+export type { EvidenceGap } from './harness/results/gaps.ts';
 export type { Load } from './harness/results/load.ts';
 export type { Results, RunsResults } from './harness/results/results.ts';
 export type { RunOutcome } from './harness/run/run.ts';

@@ -6,6 +6,7 @@
  */
 
 import type { ClusterObservations } from '../harness/recording/cluster-behaviour.ts';
+import { GapTally } from '../harness/results/gaps.ts';
 import { UnmodelledFeatures } from '../harness/results/unmodelled.ts';
 import { withBothNames } from '../harness/spec/former-names.ts';
 import { randomStream } from '../harness/support/random.ts';
@@ -18,6 +19,7 @@ import { ScenarioTally } from './corpus/scenario-tally.ts';
 import type { ViolationKinds } from './corpus/violation-kinds.ts';
 import { CoveredLines, type UnreachedCode } from './runs/code-coverage.ts';
 import { hasCoveragePoint } from './runs/coverage-features.ts';
+import type { SearchGap } from './runs/job.ts';
 import {
   addInconclusiveRun,
   addRunError,
@@ -67,6 +69,7 @@ export class Exploration {
   /** The first error without a fault of each kind. */
   readonly errors: RunError[] = [];
   readonly unmodelled = new UnmodelledFeatures();
+  readonly gaps = new GapTally<SearchGap>();
   readonly scenarios = new ScenarioTally();
   readonly repetitions: Repetitions;
   leftOut: LeftOut | undefined;
@@ -208,6 +211,7 @@ export class Exploration {
     for (const coveragePoint of report.missedCoveragePoints) this.#coveragePoints.add(coveragePoint);
     for (const inconclusiveRun of report.inconclusiveRuns) addInconclusiveRun(this.inconclusiveRuns, inconclusiveRun);
     for (const error of report.errors ?? []) addRunError(this.errors, error);
+    this.gaps.add(...(report.gaps ?? []));
     this.unmodelled.add(...(report.unmodelled ?? []));
     this.leftOut = addLeftOut(this.leftOut, report.leftOut);
   }

@@ -7,8 +7,17 @@ export const isUnsupported = (error: Value | undefined): boolean => nameOf(error
 /** Whether the error means that a precondition failed, as when a cas finds a different value. */
 export const isRefusal = (error: Value | undefined): boolean => nameOf(error) === 'precondition-failed';
 
-/** The start of an error that quotes a reply which the protocol calls a success, but which the client does not know as one. */
+/**
+ * The start of an error that quotes a reply which the protocol calls a success, but which the client does not know as one. If such a
+ * read fails, its completion has the value that the reply seems to have.
+ */
 export const unexpectedReply = 'unexpected reply: ';
 
-export const isUnexpectedReply = (error: Value | undefined): error is string =>
+export const isUnexpectedReply = (error: unknown): error is string =>
   typeof error === 'string' && error.startsWith(unexpectedReply);
+
+/** The start of an error that quotes a reply which the user has declared to be a refusal. */
+export const declaredRefusal = 'refused: ';
+
+export const isDeclaredRefusal = (error: Value | undefined): boolean =>
+  typeof error === 'string' && error.startsWith(declaredRefusal);

@@ -6,15 +6,15 @@ import { valueKey } from '../../history/value.ts';
 
 /**
  * Describes an op after `fromNs` that got an unexpected reply, but seems to have succeeded: a change whose value a later op has
- * returned, or a read, which gets that error only if its reply has a value. Takes linear time.
+ * returned, or a read whose reply has a value. Takes linear time.
  */
 export function describeUnrecognizedSuccess(history: History, fromNs: number): string | undefined {
   const changes = new Map<string, number>();
   for (let line = 0; line < history.length; line++) {
     if (!history.isClient(line) || history.time(line) < fromNs) continue;
+    if (history.value(line) === null) continue;
     if (history.f(line) === 'read' && isUnexpectedReply(history.error(line)))
       return `recovery cannot be checked, because ${history.node(line)} returned a value in an ${displayText(String(history.error(line)))}`;
-    if (history.value(line) === null) continue;
     const entry = valueKey([history.key(line) ?? null, history.value(line)]);
     if (isUnexpectedReply(history.error(line))) changes.set(entry, line);
     const change = changes.get(entry);

@@ -10,6 +10,7 @@ import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { sitesMax } from '../../harness/recording/io-sites.ts';
 import { noActivity, testsApplication } from '../../harness/results/activity.ts';
 import { describeError, kindOfError } from '../../harness/results/errors-without-faults.ts';
+import { describeEvidenceGap } from '../../harness/results/gaps.ts';
 import { describeUnreached } from '../../harness/results/tested.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { displayText, plural, truncate } from '../../history/display.ts';
@@ -82,6 +83,7 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
     transcript.write(
       valid === true ? 'no violation found\n' : `no violation found, but the search is inconclusive: ${reason}\n`,
     );
+    for (const gap of results.gaps ?? []) transcript.write(`Set aside: ${describeEvidenceGap(gap)}\n`);
     for (const warning of results.warnings ?? []) transcript.write(`Warning: ${displayText(warning)}\n`);
     transcript.write(describeInconclusiveRuns(results));
     if (unreached.length > 0) transcript.write(describeCoveragePoints(unreached, coveragePoints));

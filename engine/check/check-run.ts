@@ -4,6 +4,7 @@ import { type Checker, checkSafely, type Validity, type Verdict, worst } from '.
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { defineScenario } from '../../harness/parts/scenario-workload.ts';
 import type { Workload } from '../../harness/parts/test-parts.ts';
+import { evidenceChecker } from '../../harness/results/gaps.ts';
 import { availabilityOf, thresholdsOf } from '../../harness/results/run-checkers.ts';
 import { startUpChecker } from '../../harness/run/start-up.ts';
 import { nodeIdsOf } from '../../harness/spec/spec.ts';
@@ -34,7 +35,7 @@ export async function checkWithRunCheckers(
   // These verdicts depend on more than the history, so the stored ones apply.
   const stored = Object.entries(results?.checkers ?? {}).filter(
     ([name]) =>
-      ['assertions', 'audit', 'final-checks', 'holds'].includes(name) ||
+      ['assertions', 'audit', 'final-checks', 'holds', evidenceChecker].includes(name) ||
       (name === 'commands' && parts.wholeRun) ||
       (name === 'nodes' && spec.isScenario),
   );

@@ -14,6 +14,7 @@ import type { UntriedSituation } from '../../explore/strategies/situations/untri
 import type { ClusterObservations } from '../../harness/recording/cluster-behaviour.ts';
 import type { ErrorWithoutFault } from '../../harness/results/errors-without-faults.ts';
 import type { FunctionCoverage } from '../../harness/results/function-coverage.ts';
+import type { RunGap } from '../../harness/results/run-gaps.ts';
 import { describeUnmodelled } from '../../harness/results/unmodelled.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { PreparedTest } from '../spec/prepare-test.ts';
@@ -98,6 +99,8 @@ export interface ExploreResults {
   })[];
   /** The first run that ended in each of up to five errors, instead of a verdict. Absent if there is none. */
   readonly abortedRuns?: readonly AbortedRun[];
+  /** The evidence that the runs have set aside, each with the command of the first such run. Absent if there is none. */
+  readonly gaps?: readonly (RunGap & { readonly reproduce: string })[];
   /** The ways in which the runs tested less than they seem to. Absent if there is none. */
   readonly warnings?: readonly string[];
   /** In real time, up to three stored runs of each kind that came close to a violation. Absent if there is none. */
@@ -140,8 +143,10 @@ export function resultsOf(
     ...unmodelled,
     ...describeLeftOut(exploration.leftOut),
   ];
+  const gaps = exploration.gaps.all.map(withCommand);
   const [reason] = [
     ...(signal.aborted ? ['interrupted'] : []),
+    ...gaps.flatMap((gap) => (gap.preventsPass ? gap.reason : [])),
     ...doubts,
     // A very short search also gives its last run too little time to end.
     ...(abandoned.length > 0 ? [isTooShort ? `a run did not end, and ${tooShort}` : 'a run did not end'] : []),
@@ -171,6 +176,7 @@ export function resultsOf(
     ...(observations && { observations }),
     doubts: exploration.inconclusiveRuns.map(withLimitation),
     ...(exploration.errors.length > 0 && { errorsWithoutFaults: exploration.errors.map(withCommand) }),
+    ...(gaps.length > 0 && { gaps }),
     ...(allWarnings.length > 0 && { warnings: allWarnings }),
     findings,
     interrupted: signal.aborted,

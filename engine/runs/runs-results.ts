@@ -4,7 +4,9 @@ import { writeFileSync } from 'node:fs';
 import { worst } from '../../checkers/checker.ts';
 import { type Activity, addActivity } from '../../harness/results/activity.ts';
 import { warningsOfErrors } from '../../harness/results/errors-without-faults.ts';
+import { GapTally } from '../../harness/results/gaps.ts';
 import type { FailedRun, ListedRun, Results, RunsResults, SeedRange } from '../../harness/results/results.ts';
+import type { RunGap } from '../../harness/results/run-gaps.ts';
 import { describeUnreached } from '../../harness/results/tested.ts';
 import { describeUnmodelled, UnmodelledFeatures } from '../../harness/results/unmodelled.ts';
 import { scenarioVerdictOf } from '../../harness/scenarios/scenario-result.ts';
@@ -40,12 +42,14 @@ export class RunsSum {
   #misuses: readonly string[] = [];
   /** The unmodelled features that any run used. */
   readonly #unmodelled = new UnmodelledFeatures();
+  readonly #gaps = new GapTally<RunGap>();
 
   add(results: Results): void {
     const { valid, seed, expected, reproduce, tested, errorsWithoutFaults = [] } = results;
     const errors = warningsOfErrors(errorsWithoutFaults);
     const listedSeparately = [...errors, ...describeUnmodelled(results.unmodelled)];
     const warnings = results.warnings?.filter((warning) => !listedSeparately.includes(warning)) ?? [];
+    this.#gaps.add(...(results.gaps ?? []));
     this.#unmodelled.add(...(results.unmodelled ?? []));
     if (this.#errors.length === 0) this.#errors = errors.map((warning) => `With seed ${seed}, ${warning}`);
     const { gaps = [] } = scenarioVerdictOf(results) ?? {};
@@ -86,6 +90,7 @@ export class RunsSum {
       failedRuns: [...this.#unexpected, ...this.#expected].slice(0, listedMax),
       unknownRuns: this.#unknownRuns,
       untested,
+      ...(this.#gaps.all.length > 0 && { gaps: this.#gaps.all }),
       firstFailure,
       interrupted,
       ...(missingShards.length === 0 ? {} : { missingShards }),

@@ -11,7 +11,9 @@ import type { RunCost } from '../../harness/results/boot-plan.ts';
 import { type ErrorWithoutFault, kindOfError } from '../../harness/results/errors-without-faults.ts';
 import type { NativeTranscript, RunInput } from '../../harness/results/execution.ts';
 import type { ExecutableReport, FunctionRequest } from '../../harness/results/function-coverage.ts';
+import { GapTally } from '../../harness/results/gaps.ts';
 import type { Results } from '../../harness/results/results.ts';
+import type { RunGap } from '../../harness/results/run-gaps.ts';
 import { asViolation, failingOnError, isSuspect } from '../../harness/results/scenario-errors.ts';
 import { type UnmodelledFeature, UnmodelledFeatures } from '../../harness/results/unmodelled.ts';
 import type { Journal, LineCoverage } from '../../harness/run/interfaces.ts';
@@ -109,6 +111,9 @@ export interface Abort {
 
 export const inOneLine = (message: string): string => displayText(message.trim().replace(/\s*\n\s*/g, ' '));
 
+/** A gap of several runs, with the first of them. */
+export type SearchGap = RunGap & { readonly spec: TestSpec };
+
 type Counts = Pick<Progress, 'simulatedMs' | 'unknown' | 'limits' | 'validWhole'>;
 
 export interface JobReport extends Counts, Partial<FaultLog>, Pick<Progress, 'faults' | 'versions' | 'activity'> {
@@ -140,6 +145,7 @@ export interface JobReport extends Counts, Partial<FaultLog>, Pick<Progress, 'fa
   /** Their median latency before the first fault. */
   readonly latencyMs?: number;
   readonly unmodelled?: readonly UnmodelledFeature[];
+  readonly gaps?: readonly SearchGap[];
   readonly leftOut?: LeftOut;
   /** Present in real time, and together with `behaviour`. */
   readonly recoveryMs?: number | undefined;
@@ -355,10 +361,12 @@ export class Tally {
   readonly #inconclusiveRuns: InconclusiveRun[] = [];
   readonly #errors: RunError[] = [];
   readonly #unmodelled = new UnmodelledFeatures();
+  readonly #gaps = new GapTally<SearchGap>();
 
   addFullRun(spec: TestSpec, rawResults: Results, overlaps: Iterable<string> = []): void {
     const results = withoutCoverageCheck(rawResults);
     for (const error of results.errorsWithoutFaults ?? []) addRunError(this.#errors, { ...error, spec });
+    this.#gaps.add(...(results.gaps ?? []).map((gap) => ({ ...gap, spec })));
     this.#unmodelled.add(...(results.unmodelled ?? []));
     this.add(results, results.simulatedMs);
     for (const feature of overlaps) this.#coverageFeatures.names.add(feature);
@@ -417,6 +425,7 @@ export class Tally {
       inconclusiveRuns: this.#inconclusiveRuns,
       ...(this.#errors.length > 0 && { errors: this.#errors }),
       ...(this.#unmodelled.all.length > 0 && { unmodelled: this.#unmodelled.all }),
+      ...(this.#gaps.all.length > 0 && { gaps: this.#gaps.all }),
       ...(this.#unservedOps.length > 0 && { unservedOps: this.#unservedOps }),
       coverageFeatures: [...this.#coverageFeatures.names],
       ...(this.#scenario && { scenario: this.#scenario }),

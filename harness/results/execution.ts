@@ -73,6 +73,8 @@ export interface RetriedStart {
   readonly time: number;
   /** Whether the node had come so far that only an unreachable peer excuses its exit. */
   readonly isLate: boolean;
+  /** Set if the node had served a request since that start. */
+  readonly hasServed?: true;
   /** Set if the node kept failing in this way after the heal. */
   readonly isPermanent?: true;
 }
@@ -175,6 +177,8 @@ export interface Execution {
   readonly traffic?: Traffic;
   /** Absent if the runtime does not check for quiescence. */
   readonly quiescence?: Quiescence;
+  /** The nodes that have exchanged data with another node, and with a client, from their start. Only the simulator of programs sees this. */
+  readonly contacts?: { readonly withPeers: readonly string[]; readonly withClients: readonly string[] };
   /** The hit count of each coverage point, and the host's counters, such as `crash-between-write-and-sync`. */
   readonly coveragePoints: Readonly<Record<string, number>>;
   readonly nodeChanges: readonly NodeChange[];

@@ -36,17 +36,24 @@ export function checkExits(all: readonly NodeExit[], test: Test, history: Histor
   return { valid: false, reason, exits, ...acceptedExits, ...adviceOn(first, test, history) };
 }
 
+/** A node may exit for lack of a peer. If it has started long ago, or has served, that peer's outage must have been close. */
 function isAcceptedRetry(exit: NodeExit, { nodeIds }: Test, history: History): boolean {
   const { node, retry } = exit;
-  if (retry === undefined || retry.isPermanent) return false;
-  const times = [retry.time, Math.min(exit.time, retry.time + exitDelayNsMax)];
+  const peers = nodeIds.filter((peer) => peer !== node);
+  if (retry === undefined || retry.isPermanent || peers.length === 0) return false;
+  // A node that has not served may have tried to join ever since its start.
+  const times = retry.hasServed ? [exit.time] : [retry.time, Math.min(exit.time, retry.time + exitDelayNsMax)];
   const lacked = (peer: string): boolean => times.some((time) => wasUnavailable(peer, { ...exit, time }, history));
-  return !retry.isLate || nodeIds.some((peer) => peer !== node && lacked(peer));
+  return !retry.isLate || peers.some(lacked);
 }
+
+/** Returns the failed starts that are not a violation. */
+export const retriedStartsOf = (exits: readonly NodeExit[], test: Test, history: History): readonly NodeExit[] =>
+  exits.filter((exit) => isAcceptedRetry(exit, test, history));
 
 /** Returns a warning if failed starts were accepted, because any of them may have had another reason than a missing peer. */
 export function describeRetriedStarts(exits: readonly NodeExit[], test: Test, history: History): readonly string[] {
-  const retried = exits.filter((exit) => isAcceptedRetry(exit, test, history));
+  const retried = retriedStartsOf(exits, test, history);
   const [first] = retried;
   if (first === undefined) return [];
   const nodes = displayList([...new Set(retried.map(({ node }) => node))].sort());

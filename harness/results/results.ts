@@ -4,6 +4,7 @@ import { type Validity, type Verdict, worst } from '../../checkers/checker.ts';
 import type { AvailabilityVerdict } from '../../checkers/properties/availability.ts';
 import { countFaults } from '../../checkers/properties/faults.ts';
 import { unservedUnderLoad } from '../../checkers/properties/outages.ts';
+import { capitalize } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import { isRefusal } from '../../history/refusal.ts';
 import { nsAsSeconds } from '../../history/time-units.ts';
@@ -34,9 +35,12 @@ import { type Activity, testsApplication } from './activity.ts';
 import { type BootOptions, bootOptionsOf, type RunCost } from './boot-plan.ts';
 import { type ErrorWithoutFault, errorsChecker, warningsOfErrors } from './errors-without-faults.ts';
 import type { BrokenInvariant, Execution, LoadedCode, NodeChange, Server } from './execution.ts';
+import { describeEvidenceGap, withEvidence } from './gaps.ts';
 import { describeHalfOpen, type HalfOpenConnection } from './half-open.ts';
 import { type Load, loadOf, overloadWarnings } from './load.ts';
 import { describeExcusedExits, describeRetriedStarts } from './node-exits.ts';
+import type { RunGap } from './run-gaps.ts';
+import { gapsOfRun } from './run-gaps.ts';
 import { type SkippedCheck, skippedChecksOf } from './skipped-checks.ts';
 import { countClientOps, gapsOf, type Tested, testedBy } from './tested.ts';
 import { describeUnmodelled, type UnmodelledFeature } from './unmodelled.ts';
@@ -179,6 +183,8 @@ export interface Results {
   readonly checkers: Readonly<Record<string, Verdict>>;
   /** The target's checks that the run could not make. They do not affect `--strict`. Absent if there are none. */
   readonly skippedChecks?: readonly SkippedCheck[];
+  /** The replies, exits, and nodes that the checks have set aside. Absent if there are none. */
+  readonly gaps?: readonly RunGap[];
   /** The coverage of the run. Absent in runs stored by older versions of ftest. */
   readonly tested?: Tested;
   /**
@@ -258,6 +264,8 @@ export interface RunsResults {
   readonly unknownRuns: readonly ListedRun[];
   /** One sentence for each gap in the combined coverage. With `--strict`, any gap makes the verdict unknown. */
   readonly untested: readonly string[];
+  /** The gaps of all runs together. Absent if there are none. */
+  readonly gaps?: readonly RunGap[];
   /** The results of the invalid run with the lowest seed, which is stored. */
   readonly firstFailure: Results | null;
   readonly interrupted: boolean;
@@ -302,7 +310,8 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     ...(errors.length > 0 && { [errorsChecker]: strictVerdict(warningsOfErrors(errors)) }),
     strict: strictVerdict([...caveats, ...gapsOf(tested)]),
   };
-  const checkers = specOptions(spec).strict ? { ...run.checkers, ...strict } : run.checkers;
+  const gaps = gapsOfRun({ ...run, skippedChecks });
+  const checkers = withEvidence(specOptions(spec).strict ? { ...run.checkers, ...strict } : run.checkers, gaps);
   const outcomeUnder = (guarantees: readonly Guarantee[], verdicts: Results['checkers'] = checkers) =>
     expectedOutcome(bug, guaranteesUnderDrift(guarantees, history), verdicts, Object.keys(faults));
   // A mixed-version cluster has only the guarantees of its weakest version.
@@ -323,6 +332,9 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     ...caveats,
     ...describeExcusedExits(execution.excusedExits),
     ...describeRetriedStarts(execution.exits ?? [], test, history),
+    ...gaps
+      .filter(({ code, preventsPass }) => !preventsPass && (code === 'unexpected-read' || code === 'isolated-node'))
+      .map((gap) => capitalize(describeEvidenceGap(gap))),
     ...describeHalfOpen(halfOpenConnections),
   ];
   return resultsWithBothNames({
@@ -350,6 +362,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     ...(unmodelled.length === 0 ? {} : { unmodelled }),
     checkers,
     ...(skippedChecks.length === 0 ? {} : { skippedChecks }),
+    ...(gaps.length > 0 && { gaps }),
     tested,
     ...(byType === undefined
       ? {}

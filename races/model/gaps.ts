@@ -1,6 +1,7 @@
 /** The things that a search for races can leave untested or uncompared. Their codes are stable. */
 
 import { getOrInsert } from '../../checkers/group-by.ts';
+import type { EvidenceGap } from '../../harness/results/gaps.ts';
 import { capitalize } from '../../history/display.ts';
 
 const useAudit = 'To check these values, add an audit.';
@@ -239,16 +240,7 @@ export const gapKinds = {
 export type GapCode = keyof typeof gapKinds;
 
 /** Something that a search has not raced, or not compared. */
-export interface RaceGap {
-  /** A stable name for the kind of gap. */
-  readonly code: GapCode;
-  /** The requests, pairs, or places that it concerns. */
-  readonly subjects: readonly string[];
-  /** A clause that says what was left out, and why. */
-  readonly reason: string;
-  /** A sentence that says how to close the gap. */
-  readonly remedy: string;
-}
+export type RaceGap = EvidenceGap<GapCode>;
 
 /** Collects gaps, and merges those with the same reason. */
 export class Gaps {

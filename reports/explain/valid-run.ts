@@ -25,7 +25,7 @@ const generalCheckers: ReadonlySet<string> = new Set([
 /** The meaning of a valid verdict of the checkers that have no descriptor in checkers/properties. */
 const phrases: Readonly<Record<string, Property['ifValid']>> = {
   linearizable: ['linearizable'],
-  durable: ['no acknowledged write lost'],
+  durable: ['every written key kept', 'replicas agree'],
   'bounded-staleness': ['reads within the staleness bound'],
 };
 

@@ -52,7 +52,8 @@ export class StartRetries {
     if (!isEligible || !isStarting[progress]) return undefined;
 
     const isLate = progress === 'served' || (progress === 'ready' && ageMs > promptExitMsMax);
-    const retried = { ...exit, retry: { time: exit.time - Math.round(ageMs * nsPerMs), isLate } };
+    const time = exit.time - Math.round(ageMs * nsPerMs);
+    const retried = { ...exit, retry: { time, isLate, ...(progress === 'served' && { hasServed: true as const }) } };
     const earlier = this.#exits.get(node) ?? [];
     this.#exits.set(node, [...earlier, retried]);
     node.retryStart(Math.min(delayMsMax, firstDelayMs * 2 ** earlier.length));

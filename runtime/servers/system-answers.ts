@@ -3,6 +3,7 @@
  * that the checkers expect. For an op without a result, such as a write, the history keeps the invocation's value.
  * Also reports the failure of a system's `setUp`.
  */
+
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { isRecord } from '../../harness/diagnostics/definition-checks.ts';
@@ -10,6 +11,7 @@ import { RuntimeFailed, SetUpFailed } from '../../harness/diagnostics/failures.t
 import type { Test } from '../../harness/parts/test.ts';
 import { isInformative } from '../../harness/results/log-tail.ts';
 import type { Endpoint, ThirdPartySystem } from '../../harness/systems/server-definition.ts';
+import { isUnexpectedReply } from '../../history/refusal.ts';
 import type { KnownServiceName, Outcome, Service, ServiceName, ServiceOp } from '../../node-contract/service.ts';
 import { isWatchResult } from '../../node-contract/services/watch.ts';
 import { describeError, withTimeout } from '../with-timeout.ts';
@@ -184,7 +186,7 @@ export function outcomeOf(
   if (type !== 'ok')
     return {
       type,
-      value: op.value,
+      value: type === 'fail' && isUnexpectedReply(error) && isJson(value) ? value : op.value,
       ...(error === undefined ? {} : { error: isJson(error) ? error : describeError(error) }),
     };
   const serviceShapes: Readonly<Record<string, ResultShape>> | undefined = resultShapes[service as KnownServiceName];

@@ -4,6 +4,7 @@ import { type DataKey, dataPlaceholders, dataRequest } from './data-requests.ts'
 import { clusterKeys } from './keys.ts';
 import { hasPlaceholder } from './placeholders.ts';
 import { isSql } from './promises.ts';
+import type { Request } from './requests.ts';
 import { Requests } from './requests.ts';
 import { formingKeys, splitExpectation } from './set-up/form-cluster.ts';
 import { newReader } from './set-up/set-up.ts';
@@ -51,8 +52,24 @@ function checkDataLines(requests: Requests): void {
   for (const name of names) {
     demand(counterparts[name]);
     const needed: readonly string[] = dataPlaceholders[name];
-    requests.check(dataRequest(settings, name, Object.fromEntries(needed.map((each) => [each, 1]))));
+    requests.check(sampleRequest(settings, name));
     const absent = needed.find((each) => !hasPlaceholder(settings[name]!, each));
     if (absent !== undefined) source.refuse(name, `put {${absent}} where the request has its ${absent}`);
   }
 }
+
+/** Throws a SpecError if a command would be the same for every node, and so would reach only one of those that the history names. */
+export function checkAddresses(requests: Requests): void {
+  const { settings, source, endpoints } = requests;
+  const [first, second] = endpoints;
+  if (first === undefined || second === undefined) return;
+  for (const name of Object.keys(dataPlaceholders) as DataKey[]) {
+    if (settings[name] === undefined) continue;
+    const request = sampleRequest(settings, name);
+    if (requests.isCommand(request) && requests.describe(request, first) === requests.describe(request, second))
+      source.refuse(name, 'this command is the same for every node: put {ip}:{port} where it has the address');
+  }
+}
+
+const sampleRequest = (settings: ClientSettings, name: DataKey): Request =>
+  dataRequest(settings, name, Object.fromEntries(dataPlaceholders[name].map((each) => [each, 1])));

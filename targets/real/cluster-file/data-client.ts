@@ -1,12 +1,13 @@
 /**
- * The client of registers and queues. A change that was sent and not acknowledged is always unknown, because even a redirect or a
- * mismatch may come from a leader that has just been deposed, and whose write may still commit.
+ * The client of registers and queues. A change that was sent and not acknowledged is unknown unless it gets a declared refusal,
+ * because even a redirect or a mismatch may come from a leader that has just been deposed, and whose write may still commit.
  */
+
 import { maskSecrets } from '../../../harness/secrets/secrets.ts';
 import { NoAnswer } from '../../../harness/systems/http-client.ts';
 import type { Endpoint, SystemClient } from '../../../harness/systems/server-definition.ts';
 import { truncate } from '../../../history/display.ts';
-import { unexpectedReply } from '../../../history/refusal.ts';
+import { declaredRefusal, unexpectedReply } from '../../../history/refusal.ts';
 import type { Value } from '../../../history/value.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { type DataArguments, type DataKey, dataRequest } from './data-requests.ts';
@@ -24,6 +25,8 @@ const unsupported: Outcome = { type: 'fail', error: 'not-supported' };
 
 const errorOf = ({ reply }: Fields): string =>
   truncate(maskSecrets(describeReply(reply)).replace(/\s+/g, ' '), errorLengthMax);
+
+const refusalOf = (fields: Fields): Outcome => ({ type: 'fail', error: declaredRefusal + errorOf(fields) });
 
 export class DataClient implements SystemClient {
   readonly #settings: ClientSettings;
@@ -76,6 +79,7 @@ export class DataClient implements SystemClient {
     const fields = await this.#send(name, given, signal);
     const resemblance = this.#reader.compare(name, fields);
     if (resemblance === 'same') return { type: 'ok' };
+    if (this.#reader.means('refusal', fields)) return refusalOf(fields);
     // A delete of a missing key often has a reply of its own.
     const mayLackKey = name === 'delete' && fields.reply.kind !== 'error';
     if (mayLackKey || (name === 'cas' && this.#reader.means('mismatch', fields)))
@@ -108,12 +112,22 @@ export class DataClient implements SystemClient {
     const fields = await this.#send('read', { key }, signal);
     const value = this.#reader.valueIn(fields);
     if (value !== undefined) return { type: 'ok', value };
-    if (this.#reader.anyValueIn(fields) !== undefined)
-      return { type: 'fail', error: unexpectedReply + errorOf(fields) };
+    if (this.#reader.means('refusal', fields)) return refusalOf(fields);
+    const unexpected: Outcome = {
+      type: 'fail',
+      value: this.#reader.anyValueIn(fields) ?? null,
+      error: unexpectedReply + errorOf(fields),
+    };
+    if (unexpected.value !== null) return unexpected;
     const refused: Outcome = { type: 'fail', error: errorOf(fields) };
     // The reply for the control key may show that the changed field is harmless.
     if (this.#reader.compare('missing', fields) === 'similar') await this.#serves(signal);
-    if (!this.#reader.means('missing', fields)) return refused;
+    if (!this.#reader.means('missing', fields)) {
+      const text = this.#reader.textInPlaceOfValue(fields);
+      if (text !== undefined && this.#reader.isPartOfValue(text)) return { type: 'ok', value: text };
+      const { kind, text: whole } = fields.reply;
+      return text === '' || (kind === 'success' && whole.trim() === '') ? unexpected : refused;
+    }
     if (!this.#reader.isMissingAmbiguous) return { type: 'ok', value: null };
     if (!(await this.#serves(signal))) return refused;
     return isRepeated ? { type: 'ok', value: null } : this.#read(key, signal, true);
@@ -129,6 +143,7 @@ export class DataClient implements SystemClient {
     const fields = await this.#send('dequeue', {}, signal);
     const value = this.#reader.valueIn(fields);
     if (value !== undefined) return { type: 'ok', value };
+    if (this.#reader.means('refusal', fields)) return refusalOf(fields);
     return this.#reader.means('empty', fields) ? { type: 'ok', value: null } : { type: 'info', error: errorOf(fields) };
   }
 }

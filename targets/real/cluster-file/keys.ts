@@ -66,6 +66,7 @@ export const clusterKeys: Keys<keyof ClusterSettings> = {
   operations: [texts, 'requests that run as faults, such as a snapshot, by name'],
   leader: ['text', "a request, `=>`, and text that only the leader's reply has (default: observed)"],
   ok: ['text', 'text that only the reply to a successful write has (default: learned)'],
+  refusal: ['text', 'text that only a reply has which refuses a request without any effect'],
   missing: ['text', 'text that only the reply for a missing key has, or `ambiguous` (default: learned)'],
   end: ['text', 'the text that completes a reply of the `line` client (default: a line break)'],
   proto: ['lines', 'the `.proto` files of the `grpc` client (default: reflection)'],

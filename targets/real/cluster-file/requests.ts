@@ -84,6 +84,10 @@ export class Requests {
     this.source.at(request.name, () => this.#transportOf(request).check(request.line, scope));
   }
 
+  isCommand(request: Request): boolean {
+    return this.#transportOf(request) === this.#transports.command;
+  }
+
   describe(request: Request, endpoint: Endpoint): string {
     return fill(request.line, this.#scopeOf(request, endpoint)).trim();
   }

@@ -85,6 +85,8 @@ export interface ClientSettings {
   readonly leader?: string;
   /** Text that only the reply to a successful write has. */
   readonly ok?: string;
+  /** Text that only a reply has which refuses a request without any effect. */
+  readonly refusal?: string;
   /** Text that only the reply for a missing key has, or `ambiguous`. */
   readonly missing?: string;
   /** The text that completes a reply of the `line` client. */

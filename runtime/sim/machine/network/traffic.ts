@@ -23,6 +23,8 @@ export class Traffic {
   readonly #ops = new WeakMap<Speaker, Op | undefined>();
   #messages = 0;
   #bytes = 0;
+  readonly #withPeers = new Set<string>();
+  readonly #withClients = new Set<string>();
 
   constructor(world: World) {
     this.#world = world;
@@ -53,6 +55,7 @@ export class Traffic {
     this.onSent?.(sender.owner, to, port);
     const clients = this.#world.harness.machine;
     const isBetweenNodes = from !== clients && to !== clients;
+    (isBetweenNodes ? this.#withPeers : this.#withClients).add(from.id).add(to.id);
     if (isBetweenNodes) {
       this.#messages++;
       this.#bytes += bytes.length;
@@ -68,10 +71,11 @@ export class Traffic {
     this.#log?.arrived(row);
   }
 
-  observed(): Pick<Execution, 'traffic' | 'messages' | 'programSteps'> {
+  observed(): Pick<Execution, 'traffic' | 'contacts' | 'messages' | 'programSteps'> {
     const log = this.#log;
     return {
       traffic: { messages: this.#messages, bytes: this.#bytes },
+      contacts: { withPeers: [...this.#withPeers], withClients: [...this.#withClients] },
       ...(log && { messages: log }),
       ...(this.recorder && { programSteps: this.recorder.steps }),
     };

@@ -48,8 +48,11 @@ const isTextInBytes = (value: unknown): value is number[] =>
 
 function* leavesOf(value: unknown, path: string, depth: number): Generator<readonly [string, string]> {
   if (isTextInBytes(value)) yield [path, Buffer.from(value).toString()];
-  else if (typeof value !== 'object' || value === null) yield [path, String(value ?? '')];
-  else if (Object.keys(value).length === 0 || depth === depthMax) yield [path, ''];
+  else if (typeof value !== 'object' || value === null)
+    yield [value === null ? `${path}:null` : path, String(value ?? '')];
+  // Many serializers write an error as {}, so each kind of empty value gives its field another name.
+  else if (Object.keys(value).length === 0 || depth === depthMax)
+    yield [`${path}:${Array.isArray(value) ? '[]' : '{}'}`, ''];
   else for (const [name, child] of Object.entries(value)) yield* leavesOf(child, `${path}.${name}`, depth + 1);
 }
 

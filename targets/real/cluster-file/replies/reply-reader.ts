@@ -1,15 +1,18 @@
 /** Interprets replies with the help of the examples that the set-up check has confirmed. One run has one reader. */
+
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import type { Reply } from '../transports/transport.ts';
 import { type Fields, withoutIncidentals } from './fields.ts';
 import { ReplyPattern, type Resemblance } from './reply-pattern.ts';
-import { valuesIn } from './wire-values.ts';
+import { valuesIn, wireValueOf } from './wire-values.ts';
 
-/** The acknowledgment of an op, or `missing` for a key, `empty` for a queue, and `mismatch` for a compare-and-set. */
-export type Meaning = 'write' | 'cas' | 'delete' | 'enqueue' | 'missing' | 'empty' | 'mismatch';
+/** The acknowledgment of an op, or `missing` for a key, `empty` for a queue, `mismatch` for a compare-and-set, and a declared `refusal`. */
+export type Meaning = 'write' | 'cas' | 'delete' | 'enqueue' | 'missing' | 'empty' | 'mismatch' | 'refusal';
 
 export const describeReply = ({ status, text }: Reply): string =>
   [status, text.trim()].filter((part) => part !== '').join(': ') || 'an empty reply';
+
+const partLengthMin = 4;
 
 export class ReplyReader {
   /** Whether a node that cannot serve may reply as it does for a missing key. */
@@ -35,7 +38,9 @@ export class ReplyReader {
     return this.#sentValues.has(value);
   }
 
+  /** An acceptance is not learned, because it promises nothing even if the change has taken effect this time. */
   learn(meaning: Meaning, fields: Fields): void {
+    if (fields.reply.isAcceptance) return;
     getOrInsert(this.#patterns, meaning, () => new ReplyPattern()).add(fields);
   }
 
@@ -64,7 +69,7 @@ export class ReplyReader {
 
   /** Returns the value in the reply to a read or a dequeue, if it has one. */
   valueIn(fields: Fields): number | undefined {
-    const value = this.#mayBeRefusal(fields) ? undefined : this.anyValueIn(fields);
+    const value = this.#mayBeRefusal(fields) || this.means('refusal', fields) ? undefined : this.anyValueIn(fields);
     // Further words may be a command's log of failed attempts.
     if (value !== undefined && (fields.isJson || this.#valueFields.has(fields.outline))) this.#noteHarmless(fields);
     return value;
@@ -91,6 +96,17 @@ export class ReplyReader {
     const values =
       sent.length === 0 && (isJson || texts.size === 1) && /^\d+$/.test(texts.get(name!) ?? '') ? inUsualPlace : sent;
     return values.length === 1 ? values[0] : undefined;
+  }
+
+  /** Returns the text in the place of the value, if the reply has the outline of one with a value. */
+  textInPlaceOfValue({ reply, texts, outline }: Fields): string | undefined {
+    return reply.kind === 'success' ? texts.get(this.#valueFields.get(outline) ?? '') : undefined;
+  }
+
+  /** Whether the text is the start or the end of a value that was sent, and too long to be a result code. */
+  isPartOfValue(text: string): boolean {
+    const isPartOf = (whole: string): boolean => whole !== text && (whole.startsWith(text) || whole.endsWith(text));
+    return text.length >= partLengthMin && [...this.#sentValues].map(wireValueOf).some(isPartOf);
   }
 
   #noteHarmless(fields: Fields): void {

@@ -16,6 +16,8 @@ interface Entry {
 /** A counter in a reply needs three examples to be recognized. */
 const exampleCount = 3;
 const plainReadsMax = 2;
+/** How long a replica may take to return a write, if only an example depends on that. */
+const replicationMs = 2000;
 /** A read of a missing key may be refused, or may go to a node that does not own the key. */
 const missingAttemptsMax = 30;
 
@@ -130,6 +132,10 @@ export class RegisterCheck {
   #learn(meaning: Meaning, exchange: Exchange): void {
     this.#reader.learn(meaning, exchange.fields);
     if (this.#reader.means(meaning, exchange.fields)) return;
+    if (exchange.fields.reply.isAcceptance && this.#exchanges.requests.settings.ok === undefined) {
+      const advice = `Change ${this.#exchanges.name('write')} to a request that waits for its result. If this reply does promise that the write is stored, add "ok: HTTP 202".`;
+      throw this.#exchanges.failure('a write was only accepted, not acknowledged', [exchange], advice);
+    }
     const key = meaning === 'missing' ? 'missing' : 'ok';
     const advice = `Correct or remove ${this.#exchanges.name(key)}.`;
     throw this.#exchanges.failure(`the text in ${key} is not in this reply`, [exchange], advice);
@@ -228,15 +234,18 @@ export class RegisterCheck {
     const lagMs = looksAccepted ? this.#lagMs : 0;
     const onLeader = succeeded(write) ? await this.#readWithout(leader, entry, lagMs) : write;
     const onNode = succeeded(write) ? await this.#readWithout(node, entry, 0) : write;
-    if (onLeader === undefined) this.#learn('write', write);
-    else if (looksAccepted && onNode !== undefined) {
+    const isOnlyAccepted = write.fields.reply.isAcceptance && !looksAccepted;
+    if (onLeader === undefined && !isOnlyAccepted) this.#learn('write', write);
+    if (onLeader === undefined) return this.#checkReadsOf(node);
+    if (looksAccepted && onNode !== undefined) {
       const advice = `Change ${exchanges.name('write')} to a request whose reply shows a refusal, or add "ok: TEXT" with text that only a success has.`;
       throw exchanges.failure(
         `${node.node} replied as to a successful write, but no read returns it`,
         [write, onLeader],
         advice,
       );
-    } else if (looksAccepted && this.#reader.means('missing', onLeader.fields)) {
+    }
+    if (looksAccepted && this.#reader.means('missing', onLeader.fields)) {
       const advice = `The nodes have not formed one cluster: ${this.#howToJoin}`;
       throw exchanges.failure(`a write to ${node.node} did not reach ${leader.node}`, [write, onLeader], advice);
     }
@@ -249,8 +258,33 @@ export class RegisterCheck {
     const looksMissing = (each: Exchange): boolean =>
       !hasValue(each) && this.#reader.means('missing', each.fields) && !this.#reader.isMissingAmbiguous;
     const read = await this.#readUntil(node, control.key, (each) => !looksMissing(each));
+    if (hasValue(read)) await this.#learnMissingOn(node);
     if (!looksMissing(read)) return;
     const advice = `If ${node.node} has not joined, ${this.#howToJoin} If this is how it refuses a read, add "missing: ambiguous".`;
     throw exchanges.failure(`${node.node} says that a key is missing which another node has`, [read], advice);
+  }
+
+  /**
+   * A node may have a reply of its own for a missing key. It is an example only if the node serves a read before and after it, and
+   * gives it for several keys, because a node of a sharded store may refuse just those that it does not own.
+   */
+  async #learnMissingOn(node: Endpoint): Promise<void> {
+    const exchanges = this.#exchanges;
+    if (exchanges.requests.settings.missing !== undefined) return;
+    const examples: Exchange[] = [];
+    while (examples.length < exampleCount) {
+      const read = await exchanges.data(node, 'read', { key: exchanges.fresh().key });
+      const { reply, outline } = read.fields;
+      const isNew = wasAnswered(read) && reply.kind !== 'error' && !this.#reader.means('missing', read.fields);
+      if (!isNew || outline !== (examples[0] ?? read).fields.outline || !(await this.#serves(node))) return;
+      examples.push(read);
+    }
+    // The node must also return such a key once it exists.
+    const entry = { key: exchanges.fresh().key, value: exchanges.fresh().value };
+    const before = await exchanges.data(node, 'read', { key: entry.key });
+    const write = await exchanges.data(this.#leader, 'write', entry);
+    const isSame = before.fields.outline === examples[0]!.fields.outline;
+    if (!isSame || !succeeded(write) || (await this.#readWithout(node, entry, replicationMs)) !== undefined) return;
+    for (const read of examples) this.#learnMissing(read);
   }
 }

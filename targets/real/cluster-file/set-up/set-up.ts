@@ -1,4 +1,5 @@
 /** The start of every run: the joins, and then a check of the request lines without faults. */
+import { checkAddresses } from '../check-requests.ts';
 import { ReplyReader } from '../replies/reply-reader.ts';
 import type { Requests } from '../requests.ts';
 import { textPattern } from '../text-pattern.ts';
@@ -11,10 +12,11 @@ const firstLagMs = 100;
 const lagMsMax = 12_000;
 
 /** Returns a reader that knows only what the settings declare. Throws a SpecError for a malformed pattern. */
-export function newReader({ settings: { ok, missing }, source }: Requests): ReplyReader {
+export function newReader({ settings: { ok, missing, refusal }, source }: Requests): ReplyReader {
   const isAmbiguous = missing === 'ambiguous';
   const reader = new ReplyReader({
     write: ok === undefined ? undefined : source.at('ok', () => textPattern(ok)),
+    refusal: refusal === undefined ? undefined : source.at('refusal', () => textPattern(refusal)),
     missing: missing === undefined || isAmbiguous ? undefined : source.at('missing', () => textPattern(missing)),
   });
   reader.isMissingAmbiguous = isAmbiguous;
@@ -23,6 +25,7 @@ export function newReader({ settings: { ok, missing }, source }: Requests): Repl
 
 /** Returns a reader that has learned the cluster's replies. Rejects with a SetUpFailed. */
 export async function setUpCluster(requests: Requests): Promise<ReplyReader> {
+  checkAddresses(requests);
   const exchanges = new Exchanges(requests);
   const { write, enqueue } = requests.settings;
   try {

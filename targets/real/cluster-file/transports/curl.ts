@@ -52,7 +52,9 @@ const options = {
 export const isCurlLine = (line: string): boolean => /^(?:\$ +)?curl\s/.test(line);
 
 const needsRealCurl = (part: string): SpecError =>
-  SpecError.unsupported(`the HTTP client does not support ${part}: remove it, or run curl itself with "$ env curl …"`);
+  SpecError.unsupported(
+    `the HTTP client does not support ${part}: remove it, or run curl itself with "$ env curl … {ip}:{port}/…"`,
+  );
 
 /** Ignores a pipe and all that follows it. Throws a SpecError. */
 export function parseCurl(line: string): HttpTemplate {

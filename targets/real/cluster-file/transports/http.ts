@@ -64,7 +64,12 @@ export function httpTransport(clientPorts: readonly number[]): Transport {
           const port = Number(fill(splitUrl(template.url).port ?? '0', scope));
           const client = getOrInsert(clients, port, () => clientFor(port));
           const { status, text } = await client.exchange(requestOf(template, scope), signal);
-          return { status: `HTTP ${status}`, kind: kindOf(status), text };
+          return {
+            status: `HTTP ${status}`,
+            kind: kindOf(status),
+            text,
+            ...(status === 202 && { isAcceptance: true }),
+          };
         },
         close() {
           for (const client of clients.values()) client.close();

@@ -10,6 +10,8 @@ export interface Reply {
   readonly status: string;
   /** The meaning of that result in the protocol. A server may also report an error in the text of a `success`. */
   readonly kind: 'success' | 'not-found' | 'error';
+  /** Set if the protocol says that the request was only accepted, and may still fail. */
+  readonly isAcceptance?: true;
   readonly text: string;
   /** The reply without a command's stderr, if the command has written to both streams. */
   readonly withoutLog?: Reply;

@@ -1,0 +1,205 @@
+/** Finds the evidence that a run of servers has set aside, and decides whether it prevents a pass. */
+
+import type { Verdict } from '../../checkers/checker.ts';
+import { checkSafely } from '../../checkers/checker.ts';
+import { countFaults } from '../../checkers/properties/faults.ts';
+import { isOutage } from '../../checkers/properties/majority-served.ts';
+import { lineOfPhase } from '../../checkers/properties/phases.ts';
+import type { TotalQueueVerdict } from '../../checkers/properties/total-queue.ts';
+import { displayText, plural, truncate } from '../../history/display.ts';
+import { History } from '../../history/history.ts';
+import type { Op } from '../../history/op.ts';
+import { isDeclaredRefusal, isUnexpectedReply, unexpectedReply } from '../../history/refusal.ts';
+import { nsAsSeconds } from '../../history/time-units.ts';
+import { valueKey } from '../../history/value.ts';
+import type { Test } from '../parts/test.ts';
+import { faultOpsOf } from '../spec/fault.ts';
+import { clientNodesOf } from '../systems/roles.ts';
+import type { ExcusedExit, Execution, NodeExit } from './execution.ts';
+import type { EvidenceGap } from './gaps.ts';
+import { quoteLogBriefly } from './log-tail.ts';
+import { retriedStartsOf } from './node-exits.ts';
+import type { SkippedCheck } from './skipped-checks.ts';
+
+/** The rules under which a run sets evidence aside. Each reason is a clause, and each remedy a sentence. */
+export const runGapKinds = {
+  'unexpected-read': {
+    reason: 'a read succeeded with a reply that ftest does not know, and was counted as failed',
+    remedy: 'If such a reply is a refusal, add "refusal: TEXT" to the cluster file, with text that only refusals have.',
+  },
+  'unexpected-change': {
+    reason: 'a change succeeded with a reply that ftest does not know as an acknowledgment, so its outcome is unknown',
+    remedy: 'If such a reply to a write promises that it is stored, add "ok: TEXT" to the cluster file.',
+  },
+  'refused-final-read': {
+    reason:
+      'a node that served reads before any fault refused final reads that others answered, so its data was not checked',
+    remedy:
+      'If this reply means that the key is missing, add "missing: TEXT" to the cluster file. If the node may refuse, add "refusal: TEXT".',
+  },
+  'excused-loss': {
+    reason: 'acknowledged elements were never dequeued, but dequeues with an unknown outcome may have taken them',
+    remedy: 'If this reply means that nothing was dequeued, add "refusal: TEXT" to the cluster file.',
+  },
+  'isolated-node': {
+    reason: 'a node exchanged no data with any other node, and served no request',
+    remedy:
+      'Correct the address at which it joins. To wait until it has joined, add "setUp: REQUEST => TEXT" to the cluster file.',
+  },
+  'unreached-node': {
+    reason: 'a node received no data at all, although the history has ops of it',
+    remedy: 'Put {ip}:{port} where the request lines have an address.',
+  },
+  'retried-start': {
+    reason: 'a node exited while it started, and ftest started it again, as a service manager would',
+    remedy: 'Check that its log names a missing peer as the reason.',
+  },
+  'excused-exit': {
+    reason: 'a node exited after a fault of its disk or of a system call, which excuses that',
+    remedy: 'Check that its log names that fault as the reason.',
+  },
+  'replica-not-compared': {
+    reason: 'the data of a replica was not compared with that of the others',
+    remedy: 'Give the target digests, or let the node answer reads.',
+  },
+} as const;
+
+export type RunGap = EvidenceGap<keyof typeof runGapKinds>;
+
+interface CheckedRun {
+  readonly test: Test;
+  readonly history: History;
+  readonly execution: Execution;
+  readonly checkers: Readonly<Record<string, Verdict>>;
+  readonly skippedChecks: readonly SkippedCheck[];
+}
+
+/** Something that has happened on a node, with a function that quotes it. */
+interface Occurrence {
+  readonly node: string;
+  quote(): string;
+}
+
+const quotedLengthMax = 200;
+
+/** Takes linear time, and checks the history a second time if it has unexpected replies to reads. */
+export function gapsOfRun(run: CheckedRun): readonly RunGap[] {
+  const { test, history, execution } = run;
+  if (test.system.kind !== 'server' || execution.startFailure !== undefined) return [];
+  const completions = [...history.clientInvocations()].flatMap((line) => {
+    const completion = history.completionOf(line);
+    return completion < 0 ? [] : [history.op(completion)];
+  });
+  return [
+    ...(test.system.clusterFile === undefined ? [] : clusterGaps(run, completions)),
+    ...unexpectedReplies(run, completions),
+    ...excusedLoss(run, completions),
+    ...gapOf('retried-start', retriedStartsOf(execution.exits ?? [], test, history).map(ofExit)),
+    ...gapOf('excused-exit', (execution.excusedExits ?? []).map(ofExit)),
+    ...gapOf('replica-not-compared', run.skippedChecks.flatMap(ofSkippedCheck)),
+  ];
+}
+
+const hasFaults = (history: History): boolean => Object.keys(countFaults(history)).length > 0;
+
+function gapOf(code: RunGap['code'], occurrences: readonly Occurrence[], preventsPass = false): readonly RunGap[] {
+  const [first] = occurrences;
+  if (first === undefined) return [];
+  const subjects = [...new Set(occurrences.map(({ node }) => node))].sort();
+  const example = displayText(first.quote());
+  return [
+    { code, subjects, ...runGapKinds[code], count: occurrences.length, example, ...(preventsPass && { preventsPass }) },
+  ];
+}
+
+const ofOp = ({ node = '', f, time, error }: Op): Occurrence => ({
+  node,
+  quote() {
+    const reply = truncate(String(error).replace(unexpectedReply, ''), quotedLengthMax);
+    return `${node} answered the ${f} at ${nsAsSeconds(time)} with "${reply}".`;
+  },
+});
+
+const ofExit = ({ node, time, log }: NodeExit | ExcusedExit): Occurrence => ({
+  node,
+  quote: () => `${node} exited at ${nsAsSeconds(time)}. ${quoteLogBriefly(log)}`,
+});
+
+const ofSkippedCheck = ({ nodes = [], reason }: SkippedCheck): readonly Occurrence[] =>
+  nodes.map((node) => ({ node, quote: () => `${reason}.` }));
+
+const isUnexpectedRead = ({ type, f, error }: Op): boolean =>
+  type === 'fail' && f === 'read' && isUnexpectedReply(error);
+
+/** A change with an unknown outcome hides nothing, because every checker allows for both. A failed read is dropped. */
+function unexpectedReplies({ test, history, checkers }: CheckedRun, completions: readonly Op[]): readonly RunGap[] {
+  const reads = completions.filter(isUnexpectedRead);
+  const changes = completions.filter(({ type, error }) => type === 'info' && isUnexpectedReply(error));
+  const atFaceValue = (op: Op): Op => {
+    const { error: _, ...others } = op;
+    return isUnexpectedRead(op) ? { ...others, type: 'ok' } : op;
+  };
+  const taken = reads.length > 0 && History.from([...history.ops()].map(atFaceValue));
+  const wouldFail =
+    taken &&
+    test.checkers.some((each) => checkers[each.name]?.valid === true && checkSafely(each, taken).valid === false);
+  // A reply with a value is the better example.
+  const valuesFirst = [...reads.filter(({ value }) => value !== null), ...reads.filter(({ value }) => value === null)];
+  return [
+    ...gapOf('unexpected-read', valuesFirst.map(ofOp), wouldFail),
+    ...gapOf('unexpected-change', changes.map(ofOp)),
+  ];
+}
+
+/** Only a fault explains why a server would take an element and not deliver it. */
+function excusedLoss({ history, checkers }: CheckedRun, completions: readonly Op[]): readonly RunGap[] {
+  const { valid, missingCount = 0 }: Partial<TotalQueueVerdict> = checkers['total-queue'] ?? {};
+  if (valid !== true || missingCount === 0) return [];
+  const unknown = completions.filter(({ type, f }) => type === 'info' && f === 'dequeue');
+  return gapOf('excused-loss', unknown.map(ofOp), !hasFaults(history)).map((gap) => ({ ...gap, count: missingCount }));
+}
+
+/** The nodes of a cluster file are replicas, and only the user's lines say how they find each other and how clients reach them. */
+function clusterGaps({ test, history, execution }: CheckedRun, completions: readonly Op[]): readonly RunGap[] {
+  const nodes = clientNodesOf(test);
+  if (nodes.length < 2) return [];
+  const isolated = nodes.filter((node) => execution.contacts?.withPeers.includes(node) === false);
+  const opsOf = (node: string): readonly Op[] => completions.filter((op) => op.node === node);
+  const unreached = isolated.filter((node) => !execution.contacts!.withClients.includes(node));
+  const idle = isolated.filter((node) => !unreached.includes(node) && opsOf(node).every(({ type }) => type !== 'ok'));
+  return [
+    // A run without faults claims nothing about replication.
+    ...gapOf(
+      'isolated-node',
+      idle.flatMap((node) => opsOf(node).slice(0, 1).map(ofOp)),
+      hasFaults(history),
+    ),
+    ...gapOf(
+      'unreached-node',
+      unreached.map((node) => ({
+        node,
+        quote: () => `The history has ${plural(opsOf(node).length, 'op')} of ${node}.`,
+      })),
+      true,
+    ),
+    ...gapOf('refused-final-read', refusedFinalReads(history, nodes, completions).map(ofOp), true),
+  ];
+}
+
+/** If some node refuses reads even without faults, any node may do so after a change of the leader. */
+function refusedFinalReads(history: History, nodes: readonly string[], completions: readonly Op[]): readonly Op[] {
+  const finalLine = lineOfPhase(history, 'final-reads');
+  if (finalLine === undefined) return [];
+  const reads = completions.filter(({ f }) => f === 'read');
+  const firstFaultNs = faultOpsOf(history)[0]?.time ?? history.time(finalLine);
+  const isServing = (node: string): boolean =>
+    reads.some((op) => op.node === node && op.type === 'ok' && op.time < firstFaultNs);
+  if (!nodes.every(isServing)) return [];
+  const finalReads = reads.filter(({ time }) => time >= history.time(finalLine));
+  const lastReads = [...new Map(finalReads.map((op) => [valueKey([op.node ?? '', op.key ?? null]), op])).values()];
+  const keyOf = ({ key = null }: Op): string => valueKey(key);
+  const presentKeys = new Set(lastReads.filter(({ type, value }) => type === 'ok' && value !== null).map(keyOf));
+  return lastReads.filter(
+    (op) => op.type === 'fail' && presentKeys.has(keyOf(op)) && !isOutage(op.error) && !isDeclaredRefusal(op.error),
+  );
+}
