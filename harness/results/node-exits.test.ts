@@ -74,3 +74,14 @@ test('a failed recovery quotes the log of a node that has stayed down after an e
   expect(reasonWith([2, 'follower'], [4.1, 'down'])).toEqual(mentioning('n1', '4.0 s', 'the log has a gap'));
   expect(reasonWith([4, 'down'], [5, 'follower'])).toBe(recovery.reason);
 });
+
+test.each([
+  ['the only node', ['n1'], { isLate: false }, 500, false],
+  ['a member that exits at once', ['n1', 'n2'], { isLate: false }, 20_000, true],
+  ['a member that has tried to join since the outage', ['n1', 'n2'], { isLate: true }, 20_000, true],
+  ['a member that has served, just after the outage', ['n1', 'n2'], { isLate: true, hasServed: true }, 3000, true],
+  ['a member that has served, long after the outage', ['n1', 'n2'], { isLate: true, hasServed: true }, 20_000, false],
+])('decides whether to accept the failed start of %s', (_, nodeIds, retry, ms, valid) => {
+  const exit = { ...exitOf('n1', ms), retry: { time: 400e6, ...retry } };
+  expect(checkExits([exit], { system: { kind: 'server' }, nodeIds }, outageOf('n2')).valid).toBe(valid);
+});

@@ -39,12 +39,11 @@ export function checkExits(all: readonly NodeExit[], test: Test, history: Histor
 /** A node may exit for lack of a peer. If it has started long ago, or has served, that peer's outage must have been close. */
 function isAcceptedRetry(exit: NodeExit, { nodeIds }: Test, history: History): boolean {
   const { node, retry } = exit;
-  const peers = nodeIds.filter((peer) => peer !== node);
-  if (retry === undefined || retry.isPermanent || peers.length === 0) return false;
+  if (retry === undefined || retry.isPermanent || nodeIds.length === 1) return false;
   // A node that has not served may have tried to join ever since its start.
   const times = retry.hasServed ? [exit.time] : [retry.time, Math.min(exit.time, retry.time + exitDelayNsMax)];
   const lacked = (peer: string): boolean => times.some((time) => wasUnavailable(peer, { ...exit, time }, history));
-  return !retry.isLate || peers.some(lacked);
+  return !retry.isLate || nodeIds.some((peer) => peer !== node && lacked(peer));
 }
 
 /** Returns the failed starts that are not a violation. */
