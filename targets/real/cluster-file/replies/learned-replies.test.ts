@@ -82,3 +82,16 @@ test('a command that is the same for every node is refused', async () => {
     errorWith('invalid-definition', '{ip}:{port}'),
   );
 });
+
+test.each([
+  ['', 'unexpected reply: HTTP 200: {"value":"","error":""}'],
+  ['not the leader', 'HTTP 200: {"value":"","error":"not the leader"}'],
+])('an empty value with the error "%s" is unexpected unless that explains it', async (error, expected) => {
+  const replyOf = ({ isWrite, isSetUp, usual: [status, value] }) =>
+    isWrite || status === 404
+      ? undefined
+      : [200, JSON.stringify(isSetUp ? { value: '', error } : { value, error: '' })];
+  const { write, read } = await clusterWith(replyOf);
+  await write();
+  expect(await read()).toMatchObject({ type: 'fail', error: expected });
+});

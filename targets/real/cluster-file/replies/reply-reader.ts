@@ -98,9 +98,11 @@ export class ReplyReader {
     return values.length === 1 ? values[0] : undefined;
   }
 
-  /** Returns the text in the place of the value, if the reply has the outline of one with a value. */
-  textInPlaceOfValue({ reply, texts, outline }: Fields): string | undefined {
-    return reply.kind === 'success' ? texts.get(this.#valueFields.get(outline) ?? '') : undefined;
+  /** Returns the text in the place of the value, if the rest of the reply is like that of one with a value. */
+  textInPlaceOfValue(fields: Fields): string | undefined {
+    const name = this.#valueFields.get(fields.outline);
+    const isUsual = name !== undefined && fields.reply.kind === 'success' && !this.#mayBeRefusal(fields);
+    return isUsual ? fields.texts.get(name) : undefined;
   }
 
   /** Whether the text is the start or the end of a value that was sent, and too long to be a result code. */
