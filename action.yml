@@ -14,7 +14,7 @@ inputs:
     description: The project folder that contains ftest.cluster.yaml or ftest.config.ts.
     default: .
   artifact:
-    description: The name of the artifact that stores the reports. Leave it empty to upload nothing.
+    description: The name of the artifact that stores the reports. In a matrix, the default is followed by the job's name and index. Leave it empty to upload nothing.
     default: ftest
   cache:
     description: Whether races and explore --continue keep the state for their next search and the migrated data in GitHub's cache.
@@ -121,9 +121,19 @@ runs:
       with:
         path: ${{ runner.temp }}/ftest-cache/data
         key: ftest-data-${{ steps.plan.outputs.key }}
-    - if: ${{ always() && inputs.artifact != '' }}
+    - id: artifact
+      if: ${{ always() && inputs.artifact != '' }}
+      shell: bash
+      working-directory: ${{ inputs.working-directory }}
+      env:
+        FTEST_RUN: ${{ inputs.run }}
+        FTEST_ARTIFACT: ${{ inputs.artifact }}
+        FTEST_JOB_INDEX: ${{ strategy.job-index }}
+        FTEST_JOB_TOTAL: ${{ strategy.job-total }}
+      run: bash "$GITHUB_ACTION_PATH/cli/action-cache.sh" artifact
+    - if: ${{ always() && steps.artifact.outputs.path != '' }}
       uses: actions/upload-artifact@v7
       with:
-        name: ${{ inputs.artifact }}
-        path: ${{ inputs.working-directory }}/store/
+        name: ${{ steps.artifact.outputs.name }}
+        path: ${{ steps.artifact.outputs.path }}
         if-no-files-found: ignore

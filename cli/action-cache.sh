@@ -1,10 +1,32 @@
 #!/usr/bin/env bash
 # Moves files between ftest's folders and the folders that the GitHub action caches: `action-cache.sh plan|install|collect`.
 # Only what this script copies is cached. ftest's own cache folder also has harvests, logs, and the data of other projects.
+# `action-cache.sh artifact` outputs the name and the folder of the artifact.
 set -euo pipefail
 shopt -s nullglob
 
 read -r -d '' -a words <<< "$FTEST_RUN" || true
+store=store
+for i in "${!words[@]}"; do
+  case ${words[i]} in
+    --) break ;;
+    --store) store=${words[i + 1]:-store} ;;
+    --store=*) store=${words[i]#*=} ;;
+  esac
+done
+
+output() { echo "$1=$2" >> "$GITHUB_OUTPUT"; }
+
+if [ "$1" = artifact ]; then
+  # Two jobs cannot upload the same name. A name that the user has chosen stays, because later jobs may download it.
+  name=$FTEST_ARTIFACT
+  [[ $name != ftest || ${FTEST_JOB_TOTAL:-1} -le 1 ]] || name=ftest-$GITHUB_JOB-$FTEST_JOB_INDEX
+  output name "$name"
+  # The upload refuses a path with "..", and on Windows it needs the drive's letter.
+  [ ! -d "$store" ] || output path "$(cd -- "$store" && { pwd -W 2> /dev/null || pwd; })/"
+  exit 0
+fi
+
 # The folder of the store whose files set the order of the next search.
 case "${words[*]:-} " in
   'races '*) states=race-order ;;
@@ -12,13 +34,6 @@ case "${words[*]:-} " in
   *) exit 0 ;;
 esac
 
-store=store
-for i in "${!words[@]}"; do
-  case ${words[i]} in
-    --store) store=${words[i + 1]:-store} ;;
-    --store=*) store=${words[i]#*=} ;;
-  esac
-done
 order=$store/$states
 data=${XDG_CACHE_HOME:-$HOME/.cache}/ftest/initial-data
 staged=$RUNNER_TEMP/ftest-cache
@@ -26,7 +41,6 @@ staged=$RUNNER_TEMP/ftest-cache
 # A target has one entry for each database, and another for a harvest. Older entries are kept only up to this total.
 entries_max=4
 
-output() { echo "$1=$2" >> "$GITHUB_OUTPUT"; }
 digest() { printf '%s\n' "$@" | cksum | cut -d ' ' -f 1; }
 
 # An entry of GitHub's cache cannot be replaced, so each key is new, and a prefix finds the latest.

@@ -61,7 +61,7 @@ const innerLayers: Readonly<Record<string, readonly string[]>> = {
 /** The only files that load a product or a folder of engine/ from below, with what they load on demand. */
 const registries: Readonly<Record<string, readonly string[]>> = {
   'engine/registry.ts': ['races/driver.ts', 'engine/simulator/runtime.ts'],
-  'engine/search-kinds.ts': ['races/kind.ts', 'suite/kind.ts'],
+  'engine/search-kinds.ts': ['engine/explore/kind.ts', 'races/kind.ts', 'suite/kind.ts'],
 };
 
 /** The shared files whose code names a product, apart from the registries and engine/options/. */

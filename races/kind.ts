@@ -1,13 +1,13 @@
 /** Connects the stored searches and the finding files of `races` to the commands that all searches share. */
 
 import { loadSqlParser } from '../application/sql/sql-parser.ts';
-import type { SearchKind } from '../engine/searches/search-kind.ts';
+import type { FindingKind, SearchKind } from '../engine/searches/search-kind.ts';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { isRecord } from '../reports/explain/field-text.ts';
 import { renderRacesJunit } from './report/races-junit.ts';
 import type { StoredRaces } from './report/stored-races.ts';
 
-export const racesKind: SearchKind<StoredRaces> = {
+export const racesKind: SearchKind<StoredRaces> & FindingKind = {
   isResults: ({ counts }) => isRecord(counts),
 
   summaryOf: ({ results: { target, runtime, findings, counts } }) => ({

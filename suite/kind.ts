@@ -1,12 +1,12 @@
 /** Connects the stored searches and the finding files of suites to the commands that all searches share. */
 
 import { existsSync } from 'node:fs';
-import type { SearchKind } from '../engine/searches/search-kind.ts';
+import type { FindingKind, SearchKind } from '../engine/searches/search-kind.ts';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import type { StoredSuite } from './model/results.ts';
 import { renderSuiteJunit } from './report/suite-junit.ts';
 
-export const suiteKind: SearchKind<StoredSuite> = {
+export const suiteKind: SearchKind<StoredSuite> & FindingKind = {
   isResults: ({ tests }) => Array.isArray(tests),
 
   summaryOf: ({ results: { suite, tests, runs } }) => ({

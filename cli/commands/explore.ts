@@ -102,6 +102,7 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
   transcript.write(describeNearMisses(results));
   transcript.write(describeErrors(results));
   transcript.write(describeCorpus(results));
+  if (results.path !== undefined) transcript.write(`  search    ${displayText(results.report ?? results.path)}\n`);
   if (options.json) printJson(results);
   const code = exitCodeOf(valid);
   const messages = findings.length > 0 ? findings.map(describeFound) : ['unknown ? no violation found'];

@@ -54,6 +54,7 @@ function job(written = {}, { run = 'races shop', matrix = '', cache = 'true', ex
       write(written, startSeconds + 1);
       continue;
     }
+    if (`${step.id} ${step.if}`.includes('artifact')) continue;
     const [, name, operator, value] = /(\S+) ([!=])= '(.*)'/.exec(step.if);
     if (((values[name] ?? '') === value) !== (operator === '=') || (found && !step.if.includes('always()'))) continue;
     if (step.run) {

@@ -54,6 +54,22 @@ test('runs the bundled ftest and outputs its exit code', () => {
   expect([refused.status, refused.output]).toEqual([254, 'exit-code=254\n']);
 });
 
+test.for([
+  ['ftest', '1', 'explore', 'name=ftest\npath=CWD/store/\n'],
+  ['ftest', '3', 'explore --store ../artifact/out', 'name=ftest-test-2\npath=CWD/out/\n'],
+  ['mine', '3', 'explore --store=out -- --store other', 'name=mine\npath=CWD/out/\n'],
+  ['ftest', '1', 'explore --store missing', 'name=ftest\n'],
+])('names the artifact %s among %s jobs, and finds the store of %s', ([name, total, run, expected]) => {
+  const folder = projectWith('artifact', { 'store/file': '', 'out/file': '' });
+  const step = action.runs.steps.find(({ id }) => id === 'artifact');
+  const given = { FTEST_RUN: run, FTEST_ARTIFACT: name, FTEST_JOB_INDEX: '2', FTEST_JOB_TOTAL: total };
+  expect(Object.keys(step.env)).toEqual(Object.keys(given));
+  rmSync(output, { force: true });
+  const runner = { PATH: process.env.PATH, GITHUB_ACTION_PATH: root, GITHUB_JOB: 'test', GITHUB_OUTPUT: output };
+  expect(spawnSync('bash', ['-c', step.run], { cwd: folder, env: { ...runner, ...given } }).status).toBe(0);
+  expect(readFileSync(output, 'utf8')).toBe(expected.replace('CWD', folder));
+});
+
 /** Creates a project with the given executable files and returns its folder. */
 function projectWith(name: string, files: Readonly<Record<string, string>>): string {
   for (const [path, text] of Object.entries(files)) {

@@ -72,6 +72,10 @@ export interface ExploreResults {
   readonly runs: number;
   /** The number of runs whose verdict was unknown. */
   readonly unknown: number;
+  /** The workloads of the runs. */
+  readonly workloads?: readonly string[];
+  /** The numbers of nodes that the runs had, in ascending order. */
+  readonly nodeCounts?: readonly number[];
   /** Statistics of the search. */
   readonly progress: Progress;
   /** The part that each strategy had in it, or why it had none. */
@@ -109,10 +113,16 @@ export interface ExploreResults {
   readonly errorsWithoutFaults?: readonly (ErrorWithoutFault & { readonly reproduce: string })[];
   /** The workloads of the target's services that the search left out. Absent if there is none. */
   readonly skippedWorkloads?: readonly SkippedWorkload[];
+  /** A clause that says which faults the search left out, and why. Absent if it left out none. */
+  readonly skippedFaults?: string;
   /** Every kind of violation that the search saw, with lost or wrong data first. */
   readonly findings: readonly ExploreFinding[];
   /** Whether the search was aborted. */
   readonly interrupted: boolean;
+  /** The search's folder in the store. Absent if it could not be written. */
+  readonly path?: string;
+  /** The path of the search's HTML report. Absent if there is none. */
+  readonly report?: string;
 }
 
 export function resultsOf(

@@ -1,6 +1,7 @@
 /** `explore`: searches for a violation in rounds of many runs, shrinks what it finds, and stores it. */
 
 import { Exploration } from '../../explore/exploration.ts';
+import type { Job } from '../../explore/runs/job.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
@@ -26,6 +27,7 @@ import { startQueuedJobs } from './queued-jobs.ts';
 import { ReachedFunctions } from './reached-functions.ts';
 import { realTimeMode } from './real-time-mode.ts';
 import { Search } from './search.ts';
+import { SearchRecord } from './search-record.ts';
 import { storedCommandOf } from './shrink-finding.ts';
 import { simulatedMode } from './simulated-mode.ts';
 import { describeSkipped, skippedWorkloads } from './workload-checks.ts';
@@ -113,7 +115,12 @@ async function searchAndShrink(
     const search = new Search(exploration, functions.measuring(searchers), policy, options, session);
     const emitSnapshot = (): unknown => session.emit({ type: 'search', snapshot: search.snapshot() });
     const timer = session.isObserved && !quiet ? setInterval(emitSnapshot, snapshotEveryMs) : undefined;
-    await search.run(() => continuation?.afterRound(search)).finally(() => clearInterval(timer));
+    const record = new SearchRecord(prepared);
+    const afterRound = (finished: readonly Job[]): void => {
+      record.addRound(exploration, finished);
+      continuation?.afterRound(search);
+    };
+    await search.run(afterRound).finally(() => clearInterval(timer));
     continuation?.save(search);
     session.emit({
       type: 'searched',
@@ -129,14 +136,17 @@ async function searchAndShrink(
     const nearMisses = (await mode.storeNearMisses?.()) ?? [];
     const findings = await new FindingReporter(search, mode, options, session).report();
     const functionCoverage = await functions.finish(session);
-    return {
+    const results = {
       ...resultsOf(search, findings, prepared, session.signal),
+      ...record.tested,
+      ...(mode.notice !== undefined && { skippedFaults: mode.notice }),
       ...(continuation && { corpus: continuation.summaryOf(search) }),
       ...(functionCoverage && { functionCoverage }),
       ...(abortedRuns.length > 0 && { abortedRuns }),
       ...(nearMisses.length > 0 && { nearMisses }),
       ...(skipped.length > 0 && { skippedWorkloads: skipped }),
     };
+    return await record.store(results, session);
   } finally {
     stopReceiving();
     await Promise.all([...new Set([mode.workers, searchers])].map((pool) => pool.close()));

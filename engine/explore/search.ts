@@ -113,7 +113,7 @@ export class Search {
     );
   }
 
-  async run(afterRound?: () => void): Promise<void> {
+  async run(afterRound?: (finished: readonly Job[]) => void): Promise<void> {
     while (this.#mayStartJob()) {
       const jobs = this.exploration.plan();
       const reports = await this.#round(jobs);
@@ -125,7 +125,7 @@ export class Search {
       for (const finding of [...this.exploration.findings, ...this.exploration.findingsByCause])
         if (!this.foundAfterMs.has(finding)) this.#noteFinding(finding);
       if (this.exploration.progress.rounds > 0 || !this.#mayStartJob()) throwIfNoneStarted(this.exploration);
-      afterRound?.();
+      afterRound?.(jobs.filter((_, index) => reports[index] !== undefined));
       if (this.#options.keepGoing) this.#announceFurtherCauses();
       const [finding] = this.exploration.findings;
       if (finding === undefined || this.#options.keepGoing) continue;

@@ -1,13 +1,13 @@
 /** Hands each finding file of a replay to the kind of search that has written it. */
 
-import { allSearchKinds } from '../search-kinds.ts';
+import { allFindingKinds } from '../search-kinds.ts';
 import { kindOfFinding } from '../searches/finding-file.ts';
-import type { ReplayFinding, ReplayRequest, SearchKind, StoredSearch } from '../searches/search-kind.ts';
+import type { FindingKind, ReplayFinding, ReplayRequest } from '../searches/search-kind.ts';
 
 type Replays = ReadonlyMap<string, ReplayFinding>;
 
 export interface KindToReplay {
-  readonly kind: SearchKind<StoredSearch>;
+  readonly kind: FindingKind;
   readonly request: ReplayRequest;
 }
 
@@ -18,7 +18,7 @@ export async function loadKinds(
 ): Promise<readonly KindToReplay[]> {
   const kindsOfFiles = files.map(kindOfFinding);
   const loaded: KindToReplay[] = [];
-  for (const registered of allSearchKinds) {
+  for (const registered of allFindingKinds) {
     const own = files.filter((_, index) => kindsOfFiles[index] === registered);
     if (own.length === 0 && shared.options[registered.replayOption] === undefined) continue;
     const kind = await registered.load();

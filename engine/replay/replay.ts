@@ -124,7 +124,11 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   const schedules = existsSync(requiredPath(path)) ? filesBelow(path, /\.ya?ml$/) : [];
   const emptySearch = schedules.length === 0 ? searchKindOf(path) : undefined;
   if (emptySearch !== undefined)
-    throw BadInput.notARun(`${path} is ${emptySearch.title} without findings, so there is nothing to replay`);
+    throw BadInput.notARun(
+      'findingKey' in emptySearch
+        ? `${path} is ${emptySearch.title} without findings, so there is nothing to replay`
+        : `${path} is ${emptySearch.title}, which has only reports: specify a finding's run or its schedule file`,
+    );
   const kinds = await loadKinds(schedules, { path, options, parts, session });
   if (!inspect && (stopAtMs ?? port) !== undefined) throw BadInput.invalidValue('--stop-at and --port need --inspect');
   if (inspect && schedules.length > 0) throw notInspectable(path);

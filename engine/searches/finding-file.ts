@@ -4,7 +4,7 @@ import { Document } from 'yaml';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { readText, YamlFile, type YamlValue } from '../../harness/support/yaml-file.ts';
 import { displayText } from '../../history/display.ts';
-import { allSearchKinds, type RegisteredSearch } from '../search-kinds.ts';
+import { allFindingKinds, type RegisteredFindings } from '../search-kinds.ts';
 
 export function formatFinding(content: { readonly version: number }, headline: string): string {
   const document = new Document(content, { aliasDuplicateObjects: false });
@@ -22,7 +22,7 @@ export function readFinding(path: string, versionMax: number): YamlValue {
 }
 
 /** Returns undefined for a schedule file. It also recognizes a file that is malformed. */
-export function kindOfFinding(path: string): RegisteredSearch | undefined {
+export function kindOfFinding(path: string): RegisteredFindings | undefined {
   const text = orUndefined(() => readText(path)) ?? '';
-  return allSearchKinds.find(({ findingKey }) => new RegExp(`^["']?${findingKey}["']? *:`, 'm').test(text));
+  return allFindingKinds.find(({ findingKey }) => new RegExp(`^["']?${findingKey}["']? *:`, 'm').test(text));
 }

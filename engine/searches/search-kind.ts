@@ -1,4 +1,4 @@
-/** The interface through which a product stores, shows, and replays its searches. Every member is required. */
+/** The interfaces through which a product stores, shows, and replays its searches. Every member is required. */
 
 import type { Validity } from '../../checkers/checker.ts';
 import type { PageOptions, SearchSummary } from '../../reports/store/opened-search.ts';
@@ -20,6 +20,10 @@ export interface SearchKind<Search extends StoredSearch> {
   summaryOf(search: Search): SearchSummary;
   renderPage(search: Search, options: PageOptions): Promise<string>;
   renderJunit(search: Search): string;
+}
+
+/** The further part of a kind that has finding files of its own. */
+export interface FindingKind {
   /** Throws a BadInput for an option that some file would silently ignore. It is also called if only `replayOption` is given. */
   checkReplay(request: ReplayRequest): void;
   /** Prepares what the kind's files share, and keeps it until `work` has ended. */

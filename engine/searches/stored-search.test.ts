@@ -6,6 +6,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { ftestHere, rejection } from '../../cli/testing/here.ts';
 import { sampleStoredSearch } from '../../races/report/testing/sample-races.ts';
 import { createStoreServer } from '../../reports/server/store-server.ts';
+import { sampleExploration } from '../explore/report/testing/sample-exploration.ts';
 import { searchKinds } from '../search-kinds.ts';
 import { createSearchFolder, openSearch, storeSearch } from './stored-search.ts';
 
@@ -21,6 +22,7 @@ const failedTest = {
 
 /** A search of each kind, a text that its page and its JUnit file have, and the title of one of its trends. */
 const samples = {
+  explore: { search: sampleExploration({}, '<b>'), text: '--nodes 5', trend: 'Inconclusive runs' },
   races: { search: sampleStoredSearch(), text: sampleStoredSearch().results.target, trend: 'Tested pairs' },
   suite: {
     search: {

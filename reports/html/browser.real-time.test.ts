@@ -15,6 +15,11 @@ import { checkListAppend } from '../../checkers/transactional/list-append.ts';
 import { historyOfText } from '../../checkers/transactional/testing/transactions-of-text.ts';
 import { launchBrowser, whyNoBrowser } from '../../dev/testing/browser.ts';
 import { sampled } from '../../dev/testing/cases.ts';
+import { renderExplorePage } from '../../engine/explore/report/explore-page.ts';
+import {
+  sampleExploration,
+  sampleFinding as sampleViolation,
+} from '../../engine/explore/report/testing/sample-exploration.ts';
 import { History } from '../../history/history.ts';
 import { readHistory } from '../../history/read.ts';
 import { renderRacesPage } from '../../races/report/races-page.ts';
@@ -177,6 +182,34 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     );
     expect(dark.violations).toEqual([]);
   }
+
+  test("a search's report begins with its claims, links to its findings, and shows a user's text as text", async () => {
+    const text = '</script><img src=x>';
+    const search = sampleExploration({ valid: false, findings: [sampleViolation(text)] }, text);
+    // The page has no script that would say when it is ready.
+    const html = renderExplorePage(search, assets.style).replace('<html', '<html data-ready');
+    const { page, complaints } = await openPage(html);
+    expect(await page.locator('h2').allTextContents()).toEqual([
+      'What the search showed',
+      'What it did not show',
+      'Faults and situations',
+      'Coverage and unreached code',
+      'Account of evidence',
+      'Strategies',
+      'Findings',
+      'This search',
+    ]);
+    expect([await page.locator('img').count(), await page.locator('polyline').count()]).toEqual([0, 2]);
+    await page.getByRole('link', { name: text }).click();
+    expect(await page.locator(':target').textContent()).toContain(text);
+    const link = page.getByRole('link', { name: 'shrunk run' });
+    expect(await link.getAttribute('href')).toBe('../../kv-set-kill/1-2/index.html');
+    await page.locator('summary').click();
+    await expectAccessible(page);
+    await page.setViewportSize({ width: 400, height: 800 });
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(400);
+    expect(complaints).toEqual([]);
+  });
 
   test('the steps of a race can be selected, unfolded, and searched, even if there are 10,000', async () => {
     const text = '</script><img src=x>';

@@ -40,7 +40,7 @@ function executableView(executable: ExecutableCoverage, index: number): Part {
   const present = groups.filter((group) => packagesOf(group).length > 0);
   return section(
     id,
-    displayText(executable.path),
+    `Functions of ${displayText(executable.path)}`,
     markup`<p>${displayText(describeTotals(executable))}</p>`,
     markup`<div class="charts">${present.map((group) => chartOf(executable, group, id))}</div>`,
     present.map((group) => {
@@ -50,17 +50,18 @@ function executableView(executable: ExecutableCoverage, index: number): Part {
   );
 }
 
+export const functionCoverageView = (coverage: FunctionCoverage): Part => [
+  coverage.executables.map(executableView),
+  markup`<p class="context">Shared libraries are not measured. In C, C++, and Rust, a function that ran only as an inlined copy counts as unreached.</p>`,
+  describeUnmeasured(coverage).map((line) => markup`<p class="context">${displayText(line)}</p>`),
+];
+
 export function renderFunctionsPage(
   target: string,
   coverage: FunctionCoverage,
   style: string = builtAssets().style,
 ): string {
   const title = `Function coverage of ${displayText(target)}`;
-  const body = [
-    markup`<h1>${title}</h1>`,
-    markup`<p class="context">Shared libraries are not measured. In C, C++, and Rust, a function that ran only as an inlined copy counts as unreached.</p>`,
-    describeUnmeasured(coverage).map((line) => markup`<p class="context">${displayText(line)}</p>`),
-    coverage.executables.map(executableView),
-  ];
+  const body = [markup`<h1>${title}</h1>`, functionCoverageView(coverage)];
   return renderPage({ title, body, data: new Map() }, { script: '', style });
 }

@@ -67,7 +67,7 @@ export function readRun(path: string): RecordedRun {
     const isSearch = orUndefined(() => readdirSync(folder))?.some((name) => name.endsWith('-search.json'));
     throw new NotARun(
       isSearch
-        ? `${path} is a search, which has no history; use it with open, report, or replay`
+        ? `${path} is a search, which has no history; use it with open or report, or specify one of its findings`
         : `${path} is not a run folder because it has no test.json; try store/latest`,
     );
   }

@@ -19,18 +19,24 @@ function snapshotsOf({ writesPerSnapshot, writesWithoutSnapshot }: ClusterObserv
     : `none seen in a run of ${plural(writesWithoutSnapshot, 'write')} with the default settings`;
 }
 
-/** Returns lines with a final newline, or nothing if the nodes were not observed. */
-export function describeObservations(observations: ClusterObservations | undefined): string {
-  if (observations === undefined) return '';
+export function observationRowsOf(observations: ClusterObservations): readonly (readonly [string, string])[] {
   const { peerPorts, leaderSource, failoverMs, recoveryMs } = observations;
-  if (peerPorts.length === 0) return 'The nodes sent no data to each other in the runs that were observed.\n';
+  if (peerPorts.length === 0) return [['peer ports', 'none seen']];
   const timeOf = (ms: number | undefined): string => (ms === undefined ? 'not measured' : `about ${displayMs(ms)}`);
-  const rows = Object.entries({
+  return Object.entries({
     'peer ports': `${peerPorts.slice(0, portsMax).join(', ')}${peerPorts.length > portsMax ? ', …' : ''}`,
     leader: leaderSource === undefined ? 'none seen' : leaderTexts[leaderSource],
     failover: timeOf(failoverMs),
     recovery: timeOf(recoveryMs),
     snapshots: snapshotsOf(observations),
   });
+}
+
+/** Returns lines with a final newline, or nothing if the nodes were not observed. */
+export function describeObservations(observations: ClusterObservations | undefined): string {
+  if (observations === undefined) return '';
+  if (observations.peerPorts.length === 0)
+    return 'The nodes sent no data to each other in the runs that were observed.\n';
+  const rows = observationRowsOf(observations);
   return `The search observed:\n${rows.map(([name, text]) => `  ${name.padEnd(10)}  ${text}\n`).join('')}`;
 }

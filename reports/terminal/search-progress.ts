@@ -47,6 +47,19 @@ export function describeRuns({ rounds, shortRuns, longRuns, simulatedMs, realTim
     : `${plural(rounds, 'round')}, ${plural(shortRuns, 'short run')} and ${plural(longRuns, 'long run')}, ${hours(simulatedMs)}`;
 }
 
+function describeDuration(ms: number): string {
+  if (ms < 60_000) return plural(Math.round(ms / 1000), 'second');
+  return ms < 7_200_000 ? plural(Math.round(ms / 60_000), 'minute') : plural(Math.round(ms / 3_600_000), 'hour');
+}
+
+/** Like `describeRuns`, but without the search's own terms. */
+export function describeEffort(counts: SearchCounts): string {
+  const { shortRuns, longRuns, simulatedMs, realTime, activity } = counts;
+  if (activity !== undefined) return describeRuns(counts);
+  const time = `${describeDuration(simulatedMs)} of ${realTime ? 'testing' : 'simulated time'}`;
+  return `${plural(shortRuns + longRuns, 'run')}, ${time}`;
+}
+
 export const describeCoverageFeatures = ({ coverageFeatures }: SearchCounts): string =>
   coverageFeatures === 1 ? '1 distinct state or event' : `${coverageFeatures} distinct states and events`;
 

@@ -44,12 +44,17 @@ function outcomeOf(row: SituationRow): string {
   return clauses.filter(Boolean).join('; ');
 }
 
+export const situationRowsOf = (
+  planned: readonly SituationRow[] = [],
+  untried: readonly UntriedRow[] = [],
+): readonly (readonly [situation: string, outcome: string])[] => [
+  ...planned.map((row) => [displayText(row.situation), outcomeOf(row)] as const),
+  ...untried.map(({ situation, needs }) => [situation, `not tried: needs ${needs.join(', and ')}`] as const),
+];
+
 /** Returns lines with a final newline, or nothing if the nodes are not a cluster. */
 export function describeSituations(planned: readonly SituationRow[] = [], untried: readonly UntriedRow[] = []): string {
-  const rows = [
-    ...planned.map((row) => [displayText(row.situation), outcomeOf(row)] as const),
-    ...untried.map(({ situation, needs }) => [situation, `not tried: needs ${needs.join(', and ')}`] as const),
-  ];
+  const rows = situationRowsOf(planned, untried);
   if (rows.length === 0) return '';
   const width = Math.max(...rows.map(([name]) => name.length));
   const lines = rows.map(([name, outcome]) => `  ${name.padEnd(width)}  ${outcome}\n`);

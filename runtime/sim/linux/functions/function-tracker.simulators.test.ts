@@ -160,15 +160,20 @@ describe.runIf(hasSupervisor && process.arch === 'x64')('function coverage', () 
       const args = `explore app --runtime sim --seed 1 --rounds 1 --json ${flags}`.split(' ');
       return JSON.parse((await ftestHere(args, { cwd, oneCore: true })).stdout);
     }
-    const { functionCoverage, ...results } = await explore('--workers 2');
-    expect(await explore('--workers 1 --without function-coverage')).toEqual(results);
+    const { functionCoverage, path, report, ...results } = await explore('--workers 2');
+    expect(await explore('--workers 1 --without function-coverage')).toEqual({
+      ...results,
+      path: expect.any(String),
+      report: expect.any(String),
+    });
     const [{ packages, timeline }] = functionCoverage.executables;
     expect(packages).toMatchObject([
       { name: '<b>.c', unreached: ['never'] },
       { functions: 1, unreached: [] },
     ]);
     expect(timeline.at(-1)).toMatchObject({ own: 1, dependencies: 0 });
-    expect(shell(cwd, `cat ${functionCoverage.report}`)).toContain('<summary>&lt;b&gt;.c</summary>');
-    expect(shell(cwd, 'ls store')).toBe('function-coverage\n');
+    for (const page of [functionCoverage.report, report])
+      expect(shell(cwd, `cat ${page}`)).toContain('<summary>&lt;b&gt;.c</summary>');
+    expect(shell(cwd, 'ls store')).toBe('app-explore\nfunction-coverage\nlatest\n');
   });
 });
