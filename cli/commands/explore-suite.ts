@@ -27,6 +27,7 @@ export async function exploreSuiteCommand(
     throw BadInput.conflict(
       `--suite takes no target, but ${displayText(args[0]!)} follows it: put the whole command in quotes, as in --suite 'go test ./...'`,
     );
+  if (options.verbose) throw BadInput.conflict('--verbose does not apply to --suite: remove it');
   let printedAtMs: number | undefined;
   const onEvent = (event: ProgressEvent): void => {
     if (event.type !== 'suite' || options.quiet) return;

@@ -2,6 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { mentioning } from '../../dev/testing/error-with.ts';
+import { rowCountOf } from '../../reports/terminal/screen.ts';
 import { ftest, temporaryFolder } from '../testing/ftest.ts';
 import { ftestHere, rejection } from '../testing/here.ts';
 
@@ -25,8 +26,10 @@ describe('ftest explore', () => {
       const { code, stdout, stderr } = await ftestHere([...line, '--json', '--no-report'], { cwd, environment });
       expect(code, stderr).toBe(1);
       searches.push(JSON.parse(stdout));
-      const [, annotation] = /^::error::(Found after .*: linearizable: .*)$/m.exec(stderr) ?? [];
-      expect(readFileSync(join(cwd, 'summary.md'), 'utf8')).toContain(`\n${annotation}\n  found by  npx ftest raft `);
+      expect(stderr).toMatch(/^::error::Found after .*: linearizable: /m);
+      expect(readFileSync(join(cwd, 'summary.md'), 'utf8')).toEqual(
+        mentioning('\n  reproduce npx ftest raft --schedule ', searches.at(-1).path),
+      );
     }
     const [{ findings, progress }, other] = searches;
     expect(other.progress).toEqual(progress);
@@ -62,7 +65,7 @@ describe('ftest explore', () => {
     ]);
     expect(await ftestHere([...line, '--rounds', '1'], { cwd })).toMatchObject({
       code: 0,
-      stdout: mentioning('1 round', 12, 'no violation found'),
+      stdout: mentioning('no violation found in 12 runs', '--for 10m'),
     });
   });
 
@@ -97,7 +100,7 @@ describe('ftest explore', () => {
       '400',
     ];
     const line = ['explore', 'dynamo', ...fixed, '--time-limit', '1', '--seed', '1', '--rounds', '1', '--workers', '1'];
-    const { code, stdout } = await ftestHere(line, { cwd });
+    const { code, stdout } = await ftestHere([...line, '--verbose'], { cwd });
     expect(stdout).toMatch(/^12 runs .*linearizable: .*\n {2}npx ftest dynamo .*\n {2}The limitation: \w/m);
     expect([code, stdout.split('\n')[1]]).toEqual([2, mentioning('no violation', 'inconclusive')]);
   });
@@ -105,11 +108,25 @@ describe('ftest explore', () => {
   test('describes the coverage points that no run reached', async () => {
     const fixed = ['--nemesis', 'none', '--time-limit', '0.2', '--nodes', '2'];
     const { stdout } = await ftestHere(
-      ['explore', 'cache', ...fixed, '--seed', '1', '--rounds', '1', '--workers', '1'],
+      ['explore', 'cache', ...fixed, '--verbose', '--seed', '1', '--rounds', '1', '--workers', '1'],
       { cwd },
     );
     expect(stdout).toMatch(/coverage points: .*unavailable/);
     expect(stdout).toMatch(/^ {2}unavailable: A read /m);
+  });
+
+  test('shows a finding on one screen, even if its trace is long, and everything with --verbose', async () => {
+    const line = 'explore raft --bug stale-read --workload register --seed 5 --rounds 1 --workers 1 --shrink-for 0.001';
+    const rowsOf = ({ stdout }) => rowCountOf(stdout, { columns: 120, colours: false });
+    const explored = await ftestHere(line.split(' '), { cwd });
+    const shrink = (...flags) => ftestHere(['shrink', 'store/latest', '--for=0.001', ...flags], { cwd, oneCore: true });
+    for (const ended of [explored, await shrink()]) {
+      expect(ended).toMatchObject({ code: 1, stdout: mentioning('INVALID', 'Stale read', 'Trace:', 'index.html') });
+      expect(rowsOf(ended)).toBeLessThanOrEqual(40);
+    }
+    expect(rowsOf(await shrink('--verbose'))).toBeGreaterThan(40);
+    const [, command] = /^ {2}reproduce npx ftest (.*)$/m.exec(explored.stdout);
+    expect((await ftestHere([...command.split(' '), '--no-report'], { cwd })).code).toBe(1);
   });
 
   test('--help-all shows no fixed default for the options that the search varies', async () => {

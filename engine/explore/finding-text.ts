@@ -47,15 +47,9 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
       ? []
       : [`  inspect   ${asTyped(`ftest playground ${schedule}`)}`]),
   ];
-  const conclusions = [
-    ...describeHalfOpen(outcome?.results.halfOpenConnections),
-    ...(outcome?.results.headline?.needsNoFault ? [] : causeOf(small)),
-    ...diskModelNeeded(small),
-    ...missingSourceLines(small),
-  ];
+  const conclusions = conclusionsOf({ small, stored });
   if (outcome && needsNoTrace(outcome)) {
-    const remarks = [...conclusions, ...ruleOf(outcome.results)];
-    const screen = renderClusterSummary(asShown(outcome, schedule, hasCommands), terminal, remarks);
+    const screen = renderClusterSummary(asShown(outcome, schedule, hasCommands), terminal, conclusions);
     return [...(hasCommands ? commands : []), '', screen].join('\n');
   }
   const { trace = [], states = [] } = explanation ?? {};
@@ -70,15 +64,24 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
     ...conclusions,
     ...(states.length === 0 ? [] : ['', ...states]),
   ];
-  const summary =
-    outcome === undefined
-      ? ['']
-      : [...ruleOf(outcome.results), '', renderSummary(asShown(outcome, schedule, hasCommands), terminal)];
+  const summary = outcome === undefined ? [''] : ['', renderSummary(asShown(outcome, schedule, hasCommands), terminal)];
   return [...(hasCommands ? commands : []), '', ...traceLines, ...summary].join('\n');
 }
 
+/** Returns the sentences on what shrinking has shown about a run that is not an application's. */
+export function conclusionsOf({ small, stored: { outcome } }: ShrunkFinding): readonly string[] {
+  if (small.hitRate !== undefined) return [describeHitRate(small.hitRate), ...diskModelNeeded(small)];
+  return [
+    ...describeHalfOpen(outcome?.results.halfOpenConnections),
+    ...(outcome?.results.headline?.needsNoFault ? [] : causeOf(small)),
+    ...diskModelNeeded(small),
+    ...missingSourceLines(small),
+    ...(outcome === undefined ? [] : ruleOf(outcome.results)),
+  ];
+}
+
 /** The steps of native peers say less than the cluster's trace. An anomaly of transactions needs its checker's explanation. */
-function needsNoTrace({ spec, results }: TestedRun): boolean {
+export function needsNoTrace({ spec, results }: TestedRun): boolean {
   if (!hasOnlyNativeNodes(results)) return false;
   if (spec.schedule !== undefined && hasClusterCause(results)) return true;
   const hasAnomaly = Object.values(results.checkers).some((verdict) => worstAnomaly(verdict));
@@ -125,7 +128,7 @@ function neededFaultsOf(small: ShrunkRun, { history }: TestedRun): readonly stri
   );
 }
 
-function commandFlagOf({ spec }: ShrunkRun): string {
+export function commandFlagOf({ spec }: ShrunkRun): string {
   const { client, test } = specOptions(spec);
   const command = client ?? test;
   return command === undefined

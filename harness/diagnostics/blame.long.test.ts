@@ -65,7 +65,7 @@ describe.each([
   test.each(parts)('names the part and its line: %s', async (test, part, source) => {
     const { code, stdout, stderr } = await run(test);
     expect({ code, stderr }).toEqual({ code: 255, stderr: mentioning(part, lineOf(source)) });
-    expect(stdout + stderr).not.toMatch(/ftest itself|Found after/);
+    expect(stdout + stderr).not.toMatch(/ftest itself|INVALID/);
   });
 });
 

@@ -76,6 +76,6 @@ test('the live search view shows speed, faults, missed coverage points, and find
   display.update({ ...counts, elapsedMs: 30_000, done: 0.5, unreached: ['snapshot'], findings: ['set: lost'] });
   await vi.waitFor(() => expect(chunks.join('')).toContain('set: lost'), 60_000);
   display.stop();
-  for (const text of ['1,608 runs', '2.0 simulated hours', 'kill 7', 'snapshot'])
+  for (const text of ['1,608 runs', '60 minutes of simulated time', 'kill 7', 'snapshot'])
     expect(chunks.join('')).toContain(text);
 });

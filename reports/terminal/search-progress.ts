@@ -35,10 +35,12 @@ export type SearchDisplay = Display<SearchSnapshot>;
 
 const lineEveryMs = 5000;
 const slowLineEveryMs = 30_000;
+/** Some CI systems end a job that is silent for ten minutes. */
+const pauseMsMax = 300_000;
 
 const hours = (ms: number): string => `${(ms / 3_600_000).toFixed(1)} simulated hours`;
 
-export function describeRuns({ rounds, shortRuns, longRuns, simulatedMs, realTime, activity }: SearchCounts): string {
+function describeRuns({ rounds, shortRuns, longRuns, simulatedMs, realTime, activity }: SearchCounts): string {
   const runs = shortRuns + longRuns;
   if (activity !== undefined)
     return runs === 0 ? '0 runs' : `${plural(runs, 'run')} with ${describeActivity(activity)}`;
@@ -60,7 +62,7 @@ export function describeEffort(counts: SearchCounts): string {
   return `${plural(shortRuns + longRuns, 'run')}, ${time}`;
 }
 
-export const describeCoverageFeatures = ({ coverageFeatures }: SearchCounts): string =>
+const describeCoverageFeatures = ({ coverageFeatures }: SearchCounts): string =>
   coverageFeatures === 1 ? '1 distinct state or event' : `${coverageFeatures} distinct states and events`;
 
 /** Lists the fault counts, most frequent first. */
@@ -70,17 +72,10 @@ export const describeFaultKinds = ({ faults }: SearchCounts): string =>
     .map(([f, count]) => `${f} ${count}`)
     .join(', ');
 
-export function describeSpeed({
-  shortRuns,
-  longRuns,
-  simulatedMs,
-  elapsedMs,
-  realTime,
-  activity,
-}: SearchSnapshot): string {
+export function describeSpeed({ shortRuns, longRuns, elapsedMs, realTime, activity }: SearchSnapshot): string {
   const minutes = Math.max(1, elapsedMs) / 60_000;
   if (realTime || activity) return `${(longRuns / minutes).toFixed(1)} runs per minute`;
-  return `${displayCount(Math.round((shortRuns + longRuns) / minutes))} runs and ${hours(simulatedMs / minutes)} per minute`;
+  return `${displayCount(Math.round((shortRuns + longRuns) / minutes))} runs per minute`;
 }
 
 export function describeSearch(counts: SearchCounts): string {
@@ -92,31 +87,29 @@ export function describeSearch(counts: SearchCounts): string {
 
 function frameOf(snapshot: SearchSnapshot, columns: number): SearchFrame {
   const { done, elapsedMs, unreached, findings } = snapshot;
-  const coverage = [
-    ...(snapshot.activity ? [] : [describeCoverageFeatures(snapshot)]),
-    ...(unreached.length === 0 ? [] : [`not yet reached: ${unreached.join(', ')}`]),
-  ];
   const bar = { label: 'time', done, width: Math.min(60, columns - 20), text: `${Math.round(elapsedMs / 1000)} s` };
   const rows = {
-    progress: describeRuns(snapshot),
+    progress: describeEffort(snapshot),
     speed: describeSpeed(snapshot),
     faults: describeFaultKinds(snapshot) || 'none',
-    ...(coverage.length > 0 && { coverage: coverage.join('; ') }),
+    ...(unreached.length > 0 && { coverage: `not yet reached: ${unreached.join(', ')}` }),
     ...(findings.length === 0 ? { found: 'no violations yet' } : {}),
   };
   return { bar, rows, findings };
 }
 
+/** The pauses between its lines double, so that the progress does not push the result off the screen. */
 export function plainSearchDisplay(write: (text: string) => void): SearchDisplay {
   let printedAtMs = 0;
   let printedRuns = '';
   return {
     update(snapshot) {
-      const isSlow = snapshot.realTime || describeRuns(snapshot) === printedRuns;
-      if (snapshot.elapsedMs - printedAtMs < (isSlow ? slowLineEveryMs : lineEveryMs)) return;
-      printedRuns = describeRuns(snapshot);
+      const isSlow = snapshot.realTime || describeEffort(snapshot) === printedRuns;
+      const pauseMs = Math.max(isSlow ? slowLineEveryMs : lineEveryMs, Math.min(printedAtMs, pauseMsMax));
+      if (snapshot.elapsedMs - printedAtMs < pauseMs) return;
+      printedRuns = describeEffort(snapshot);
       printedAtMs = snapshot.elapsedMs;
-      write(`${Math.round(printedAtMs / 1000)} s: ${describeRuns(snapshot)}; ${describeSpeed(snapshot)}\n`);
+      write(`${Math.round(printedAtMs / 1000)} s: ${printedRuns}; ${describeSpeed(snapshot)}\n`);
     },
     print: (line) => write(`${line}\n`),
     stop() {},

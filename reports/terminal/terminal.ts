@@ -148,6 +148,25 @@ function writeTrace(writer: SummaryWriter, { results, history }: Summary): void 
   writer.numbered(trace.map((sentence) => truncate(sentence, sentenceMax)));
 }
 
+function writeExplanation(writer: SummaryWriter, summary: Summary, terminal: Terminal): void {
+  writeViolations(writer, summary, terminal.columns);
+  if (summary.results.clusterTrace === undefined) writeEvidence(writer, summary, terminal.columns);
+  writeAnomaly(writer, summary);
+  writeTrace(writer, summary);
+}
+
+/** Returns the checkers' reasoning, as the summary shows it. */
+export function explanationLinesOf(summary: Summary, terminal: Terminal): readonly string[] {
+  const writer = new SummaryWriter(terminal);
+  writeExplanation(writer, summary, terminal);
+  return writer.lineCount === 0
+    ? []
+    : writer
+        .toString()
+        .replace(/^\n|\n$/g, '')
+        .split('\n');
+}
+
 /** Renders the summary, with a trailing newline. */
 export function renderSummary(summary: Summary, terminal: Terminal): string {
   if (isApplicationRun(summary)) return renderApplicationSummary(summary, terminal);
@@ -204,10 +223,7 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
     const sign = writer.styled(styleOf(verdict.valid), verdictSign(verdict.valid));
     writer.hanging(`  ${sign} ${name.padEnd(width)}  `, width + 6, checkerSummary(name, verdict, results));
   }
-  writeViolations(writer, summary, terminal.columns);
-  if (clusterTrace === undefined) writeEvidence(writer, summary, terminal.columns);
-  writeAnomaly(writer, summary);
-  writeTrace(writer, summary);
+  writeExplanation(writer, summary, terminal);
   writer.line();
   if (results.store !== null && results.trace !== undefined)
     writer.unwrappedField('trace', `${results.store}/trace.txt`);

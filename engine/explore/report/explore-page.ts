@@ -22,8 +22,13 @@ import {
 import type { CoverageSample, StoredExploration } from './stored-exploration.ts';
 
 const rowsMax = 1000;
+const trendSamplesMin = 4;
 
 const code = (text: string | undefined): Part => (text ? markup`<code>${displayText(text)}</code>` : null);
+
+/** Renders the parts of a sentence that are between backticks as code. */
+const withCode = (text: string): Part =>
+  text.split(/`([^`]+)`/).map((part, index) => (index % 2 === 1 ? code(part) : displayText(part)));
 
 const command = (text: string): Part => markup`<pre class="trace" tabindex="0">${displayText(text)}</pre>`;
 
@@ -47,8 +52,7 @@ function runLink(store: string, text: string): Part {
 
 function limitsView(title: string, limits: readonly Limit[]): Part {
   const items = limits.map(
-    ({ text, remedy }) =>
-      markup`<li>${displayText(text)}${remedy ? markup` <em>${displayText(remedy)}</em>` : null}</li>`,
+    ({ text, remedy }) => markup`<li>${displayText(text)}${remedy ? [' ', withCode(remedy)] : null}</li>`,
   );
   return items.length === 0 ? null : markup`<h3>${title}</h3><ul>${items}</ul>`;
 }
@@ -91,7 +95,11 @@ function faultsView({ progress, situations, untriedSituations, observations, sit
       faults.map(([name, count]) => [name, displayCount(count)]),
       1,
     ),
-    titledTable('Situations', ['Situation', 'Outcome'], situationRowsOf(situations, untriedSituations)),
+    titledTable(
+      'Situations',
+      ['Situation', 'Outcome'],
+      situationRowsOf(situations, untriedSituations).map(([name, outcome]) => [name, withCode(outcome)]),
+    ),
     titledTable('The cluster', ['Property', 'Observation'], observations ? observationRowsOf(observations) : []),
     siteTable &&
       markup`<details><summary>The faults at ${plural(sites.length, 'I/O site')}</summary>${siteTable}</details>`,
@@ -128,7 +136,7 @@ function coverageView({ results, timeline, coveragePoints }: StoredExploration):
     section(
       'coverage',
       'Coverage and unreached code',
-      markup`<p class="context">If a plot still rises at its end, search longer. If it is flat, add a workload, a fault, or an option.</p>`,
+      markup`<p class="context">${timeline.length < trendSamplesMin ? 'The search was too short to show whether its coverage still rises.' : 'If a plot still rises at its end, search longer. If it is flat, add a workload, a fault, or an option.'}</p>`,
       markup`<div class="charts">${chartOf(timeline, 'coverageFeatures', 'Distinct states and events')}${chartOf(timeline, 'lines', 'Reached lines')}</div>`,
       titledTable('Unreached coverage points', ['Coverage point', 'Description'], points),
       titledTable('Unreached lines', ['File', 'Lines', 'Unreached', 'All'], files, 2),
@@ -231,7 +239,7 @@ export function renderExplorePage(search: StoredExploration, style: string = bui
         ['Runtime', displayText(runtime)],
         ['Seed', seed],
         ['Started', displayText(startedAt)],
-        ['ftest', displayText(versions.ftest)],
+        ['Version', displayText(`ftest ${versions.ftest}`)],
       ]),
       commandLine === undefined ? null : command(commandLine),
     ),

@@ -45,7 +45,7 @@ export function testedBy(results: ExploreResults): readonly (readonly [label: st
   const earlier = corpus?.earlierRuns ? `, after ${plural(corpus.earlierRuns, 'run')} of earlier searches` : '';
   const rows = {
     runs: `${describeEffort(progress)}${earlier}`,
-    workloads: workloads.join(', '),
+    [progress.activity === undefined ? 'workloads' : 'tests']: workloads.join(', '),
     nodes: nodeCounts.join(', '),
     server: progress.versions?.join(' and ') ?? '',
     faults: describeFaultKinds(progress) || 'none',
@@ -113,7 +113,7 @@ export function untestedBy(results: ExploreResults): readonly Limit[] {
     ...limitIf(
       observations?.peerPorts.length === 0,
       'Replication: the nodes sent no data to each other in the runs that were observed.',
-      'Check that their start lines name each other.',
+      "If they should form a cluster, check that they know each other's addresses.",
     ),
     ...limitIf(
       Object.keys(progress.faults).length === 0 && skippedFaults === undefined,
@@ -123,11 +123,11 @@ export function untestedBy(results: ExploreResults): readonly Limit[] {
     ...limitIf(skippedFaults, sentence(`Faults: ${skippedFaults}`)),
     ...missedSituationsOf(results),
     ...limitIf(unreached.length > 0, `Unreached coverage points: ${listAtMost(unreached, namesListedMax)}.`),
+    ...unreachedCodeOf(results),
     ...skippedWorkloads.map(({ workload, reason, reproduce }) => ({
       text: sentence(`The workload ${workload}, because ${reason}`),
       reproduce,
     })),
-    ...unreachedCodeOf(results),
   ];
 }
 

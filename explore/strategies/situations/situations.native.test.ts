@@ -155,7 +155,7 @@ test('a lost write is traced to the missing sync', async () => {
 });
 
 test('the fixed release survives those crashes', async () => {
-  const { stdout, stderr, code } = await explore('fixed', '--rounds 2');
+  const { stdout, stderr, code } = await explore('fixed', '--rounds 2 --verbose');
   expect(code, stdout + stderr).toBe(0);
   expect(stdout).toMatch(
     /The runs reached [23] of 15 situations:\n {2}operation compact +crashed at ([2-9]) of \1 file op/,

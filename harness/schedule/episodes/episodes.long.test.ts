@@ -162,6 +162,8 @@ test('a search finds the crash at a later visit, and shrinks it to a schedule th
 });
 
 test('a search says which strategies an option has turned off', async () => {
-  const { stdout } = await ftest('explore journal --workload set --workers 1 --rounds 1 --time-limit 1 --rate 3');
+  const { stdout } = await ftest(
+    'explore journal --workload set --workers 1 --rounds 1 --time-limit 1 --rate 3 --verbose',
+  );
   expect(stdout).toMatch(/situations +not used: turned off by --time-limit and --rate\n/);
 });
