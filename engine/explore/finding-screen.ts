@@ -6,7 +6,7 @@ import { maskedEntry } from '../../harness/secrets/spec-secrets.ts';
 import { nodeIdsOf } from '../../harness/spec/spec.ts';
 import { displayText, plural, truncate, wrap } from '../../history/display.ts';
 import { describeCluster } from '../../reports/cluster/cluster-text.ts';
-import { describeClusterCause } from '../../reports/explain/cluster-cause-text.ts';
+import { describeClusterCause, hasOnlyNativeNodes } from '../../reports/explain/cluster-cause-text.ts';
 import { sentencesOf } from '../../reports/explain/headline.ts';
 import {
   describeExpected,
@@ -33,6 +33,8 @@ import type { ShrunkFinding } from './shrink-finding.ts';
 const rowsMax = 35;
 const violationLinesMax = 8;
 const faultLinesMax = 4;
+/** A longer trace is unlikely to fit. */
+const wholeTraceLines = 20;
 const detailedEvents = 4;
 const sectionSizes = { min: 5, max: rowsMax };
 /** The experiments are confirmed facts, so they are shortened only after the other sections. */
@@ -109,15 +111,18 @@ function sectionsOf(
   const reasoning: Section = (linesMax) => limited(explanationLines, linesMax);
   const hasAnomaly = Object.values(results.checkers).some((verdict) => worstAnomaly(verdict));
   const isRealTime = small.hitRate !== undefined;
-  if (!isRealTime && !needsNoTrace(outcome)) return hasAnomaly ? [reasoning, trace, cause] : [trace, cause];
-
   const { schedule } = small.spec;
   const entries = [...(schedule?.faults ?? []), ...(schedule?.episodes?.flat() ?? [])].map(maskedEntry);
   const faults: Section = () =>
     limited(wrap(displayText(`Faults: ${entries.join('; ') || 'none'}.`), columns, '  '), faultLinesMax);
   const cluster: Section = (linesMax) => describeCluster(results.clusterTrace, linesMax, columns);
   if (isRealTime) return [faults, results.clusterTrace === undefined || hasAnomaly ? reasoning : cluster];
-  return [results.clusterTrace === undefined ? faults : cluster, cause];
+  if (needsNoTrace(outcome)) return [results.clusterTrace === undefined ? faults : cluster, cause];
+  // An abridged trace may leave out the faults. That of a native server is then mostly its clients' retries.
+  const isLong = events.length > wholeTraceLines;
+  if (isLong && !hasAnomaly && results.clusterTrace !== undefined && hasOnlyNativeNodes(results))
+    return [faults, cluster, cause];
+  return [...(isLong && entries.length > 0 ? [faults] : []), ...(hasAnomaly ? [reasoning] : []), trace, cause];
 }
 
 /** Drops the indented details of all but the last events, and then the earlier events. */
