@@ -9,6 +9,7 @@ import { type ClusterClients, clientsOf } from '../../targets/real/cluster-file/
 import { clusterKeys, nodeKeys } from '../../targets/real/cluster-file/keys.ts';
 import { type ClusterNodes, nodesOf } from '../../targets/real/cluster-file/nodes.ts';
 import { type ClusterFile, readClusterFile } from '../../targets/real/cluster-file/read-file.ts';
+import { registerRequestSecrets } from '../../targets/real/cluster-file/request-secrets.ts';
 import type { ClientSettings, ClusterSettings, NodeSettings } from '../../targets/real/cluster-file/settings.ts';
 import { Source } from '../../targets/real/cluster-file/source.ts';
 import { portInCurlLine } from '../../targets/real/cluster-file/transports/http.ts';
@@ -35,6 +36,8 @@ export function clusterClients(settings: ClientSettings): ClusterClients {
 export function loadClusterFile(path: string): Defined<ServerDefinition> {
   const file = readClusterFile(path);
   const { source } = file;
+  // An error in any key may quote a request.
+  registerRequestSecrets(file.settings);
   const settings = { ...file.settings, client: clientLineOf(file) };
   const { name = 'cluster', startTime, compose } = settings;
   source.at('name', () => checkName('target', name));

@@ -21,8 +21,8 @@ const valuesMax = 2000;
 
 /** Default passwords and settings that also occur as ordinary words in logs. */
 const commonWords = new Set(
-  `admin basic bearer cassandra changeme compose database default development disabled docker elastic enabled example false guest
-  localhost mariadb minioadmin mongo mongodb mysql none optional password postgres postgresql production rabbitmq redis
+  `admin apikey basic bearer cassandra changeme compose database default development digest disabled docker elastic enabled example
+  false guest localhost mariadb minioadmin mongo mongodb mysql negotiate none optional password postgres postgresql production rabbitmq redis
   required root secret test testing true trust undefined unknown`.split(/\s+/),
 );
 
@@ -34,7 +34,7 @@ const passwordInUrl =
   /(:\/\/[^\s:/@"]*:(?!\d+[?#,])(?=[^\s/"]+@)|[?&](?:password|pwd)=|:(?=[^\s:/"]+@(?:tcp|unix)\())((?<!=)[^\s/"]+(?=@)|[^\s&;"']+)/gi;
 /** `NAME=value`, `--name=value`, `--name value`, or `Authorization: Bearer value`. The value may be quoted. */
 const namedValue =
-  /(?<![\w-])(?:([\w-]+)=|--([\w-]+) +(?!-)|([\w-]+): +(?:Bearer +|Basic +)?)(?=(?:'([^']*)'|"([^"]*)"|([^\s&;'"]+)))/g;
+  /(?<![\w-])(?:([\w-]+)=|--(?!no-)([\w-]+) +(?!-)|([\w-]+): +(?:Bearer +|Basic +)?)(?=(?:'([^']*)'|"([^"]*)"|([^\s&;'"]+)))/g;
 
 /** curl's `-u user:password`. */
 const login = /(?:^|\s)(?:-u|--user)[ =]+['"]?[^\s:'"]+:([^\s'"]+)/g;

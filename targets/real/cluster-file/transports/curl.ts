@@ -87,6 +87,21 @@ export function parseCurl(line: string): HttpTemplate {
   };
 }
 
+/** Only curl itself supports these. */
+const credentialOptions = {
+  cookie: withValue('b'),
+  'proxy-user': withValue('U'),
+  'proxy-header': withValue(),
+  'oauth2-bearer': withValue(),
+};
+
+/** Returns the long name and the value of each option that has one. Unlike `parseCurl`, it skips unknown options. */
+export function curlValuesOf(args: readonly string[]): readonly (readonly [option: string, value: string])[] {
+  const known = { ...options, ...credentialOptions };
+  const { tokens } = parseArgs({ args: [...args], options: known, strict: false, tokens: true });
+  return tokens.flatMap((token) => (token.kind === 'option' && token.value ? [[token.name, token.value]] : []));
+}
+
 function dataOf(option: string, value: string): string {
   if (value.startsWith('@') && option !== 'data-raw') throw needsRealCurl(`data from a file (${value})`);
   if (option !== 'data-urlencode') return value;
