@@ -44,16 +44,20 @@ export function loadClusterFile(path: string): Defined<ServerDefinition> {
   if (builtInTargets.has(fullTargetName(name)))
     source.refuse('name', `a built-in target is named ${name}, so choose another name`);
   const common = { name, summary: `The cluster in ${path}.`, ...(startTime && { startTime }) };
+  const protoFiles = [settings.proto ?? []].flat().map((each) => resolve(source.folder, each));
   if (compose !== undefined)
     return {
       ...defineStack({ ...common, ...stackOf(settings, source), ...clientsOf(settings, source) }),
+      inputFiles: protoFiles,
       clusterFile: path,
     };
   if (settings.services !== undefined) source.refuse('services', 'it needs compose');
+  const nodes = nodesOf(settings, source);
   const target = defineTarget({
     ...common,
-    ...nodesOf(settings, source),
+    ...nodes,
     ...clientsOf(settings, source),
+    inputFiles: [...nodes.inputFiles!, ...protoFiles],
     clusterFile: path,
   });
   // `defineTarget` has planned only the first node.

@@ -601,6 +601,8 @@ export interface ServerDefinition extends ThirdPartySystem {
   watcherOf?(
     role: string | undefined,
   ): Pick<ServerDefinition, 'clientPorts' | 'ready' | 'status' | 'version' | 'versionInLog'> | undefined;
+  /** The files that the definition itself reads, such as templates. `explore --continue` notices a change in them. */
+  readonly inputFiles?: readonly string[];
   /** The path of the cluster file that defines the target. Messages then name its lines. @internal */
   readonly clusterFile?: string;
   /** Set once the images of a simulated test have been unpacked. @internal */

@@ -136,7 +136,7 @@ export class Continuation {
       const saved = fromTable<SavedSearch>(content.search, placeholders.fill);
       this.earlier = this.#changes.length === 0 ? saved : forChangedProgram(saved, spec, skippedWorkloads);
     }
-    this.inputs = new ProgramInputs(spec, this.#changes.length === 0 ? inputs : []);
+    this.inputs = new ProgramInputs({ spec, system: prepared.test.system }, this.#changes.length === 0 ? inputs : []);
   }
 
   afterRound(search: Search): void {

@@ -4,21 +4,25 @@ import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Job, JobReport } from '../../../explore/runs/job.ts';
 import { specOptions } from '../../../harness/options/spec-options.ts';
+import type { Test } from '../../../harness/parts/test.ts';
 import type { RunInput } from '../../../harness/results/execution.ts';
-import { hasFaults, type TestSpec } from '../../../harness/spec/spec.ts';
+import { hasFaults } from '../../../harness/spec/spec.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { InputRecorder } from '../../../runtime/sim/hosting/run-inputs.ts';
+
+type Subject = Pick<Test, 'spec' | 'system'>;
 
 const inputsMax = 50_000;
 
 /** It changes with every library that is installed, and those that the program loads are inputs themselves. */
 const libraryIndex = '/etc/ld.so.cache';
 
-/** Only simulated programs are observed, so the files that the command names count too. */
-function namedFilesOf(spec: TestSpec): readonly string[] {
+/** Only simulated programs are observed, so the files that the command or the target names count too. */
+function namedFilesOf({ spec, system }: Subject): readonly string[] {
   const { programDir, compose, audit } = specOptions(spec);
   const programs = programDir && orUndefined(() => readdirSync(programDir).map((name) => join(programDir, name)));
-  return [spec.config, spec.program?.bin, compose, audit, programs].flatMap((paths) => paths || []);
+  const ofTarget = system.kind === 'server' ? [system.inputFiles, system.stack?.compose] : [];
+  return [spec.config, spec.program?.bin, compose, audit, programs, ...ofTarget].flatMap((paths) => paths || []);
 }
 
 export class ProgramInputs {
@@ -26,9 +30,9 @@ export class ProgramInputs {
   readonly #inputs: Map<string, RunInput>;
   readonly #observedKinds = new Set<string>();
 
-  constructor(spec: TestSpec, known: readonly RunInput[]) {
+  constructor(subject: Subject, known: readonly RunInput[]) {
     this.#inputs = new Map(known.map((input) => [resolve(input.path), input]));
-    this.#add(namedFilesOf(spec).map((path) => ({ path })));
+    this.#add(namedFilesOf(subject).map((path) => ({ path })));
   }
 
   get all(): readonly RunInput[] {

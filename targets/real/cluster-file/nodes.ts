@@ -26,6 +26,7 @@ export type ClusterNodes = Pick<
   | 'fixedPorts'
   | 'sharedLocalhost'
   | 'retriesStarts'
+  | 'inputFiles'
 >;
 
 /** Marks the place of `firstFlags` and `joinFlags` in a start line. */
@@ -56,6 +57,7 @@ export function nodesOf(settings: NodeSettings, source: Source): ClusterNodes {
     fixedPorts: true,
     sharedLocalhost: settings.image === undefined,
     retriesStarts: true,
+    inputFiles: Object.values(settings.templates ?? {}).map((path) => resolve(source.folder, path)),
   };
 }
 
