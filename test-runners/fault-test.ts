@@ -93,14 +93,14 @@ export async function describeFailure<State, Config, B extends Body, D extends D
   const reproduce = isByValue ? withSeed(results.seed, results.boot ?? {}) + failOnError : results.reproduce;
   const sections = [expected, renderSummary({ ...failure, results: { ...results, reproduce } }, plainTerminal)];
   const paths = [
-    `Failing run, with its logs: ${results.store}`,
-    ...(report === false || isApplicationRun(failure) ? [] : [`Report: ${results.report}`]),
+    ...(results.store === null ? [] : [`Failing run, with its logs: ${results.store}`]),
+    ...(results.report === null || isApplicationRun(failure) ? [] : [`Report: ${results.report}`]),
   ];
-  if (results.valid === false && isSimulated && !signal?.aborted) {
+  if (results.valid === false && results.store !== null && isSimulated && !signal?.aborted) {
     try {
       const { shrunk, schedule } = await shrink({
         ...{
-          run: results.store!,
+          run: results.store,
           target,
           workload,
           nemesis,

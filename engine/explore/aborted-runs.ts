@@ -66,7 +66,7 @@ export class AbortedRuns {
       run.close();
       run.writeFile('junit.xml', renderJunitError(spec, new Error(reason)));
       if (spec.schedule !== undefined) run.writeFile('schedule.yaml', scheduleOf(spec));
-      stored.push({ reason, reproduce: storedCommandOf(spec, options), store: run.path });
+      stored.push({ reason, reproduce: storedCommandOf(spec, options, session), store: run.path });
     }
     return stored;
   }

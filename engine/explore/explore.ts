@@ -128,7 +128,9 @@ async function searchAndShrink(
       ...withBothNames({ coveragePoints: test.system.kind === 'state-machine' ? test.system.coveragePoints : {} }),
     });
     for (const job of search.abandoned) {
-      const repeated = asTyped(`${storedCommandOf(job.spec, options)}${job.runs > 1 ? ` --runs ${job.runs}` : ''}`);
+      const repeated = asTyped(
+        `${storedCommandOf(job.spec, options, session)}${job.runs > 1 ? ` --runs ${job.runs}` : ''}`,
+      );
       const message = `abandoned a run that did not end; to reproduce it: ${repeated}`;
       session.emit({ type: 'notice', message });
     }

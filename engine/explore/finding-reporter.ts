@@ -7,6 +7,7 @@ import { withOutputMasked } from '../../harness/secrets/secrets.ts';
 import { makeLatest } from '../../reports/store/store.ts';
 import type { Options } from '../options/table.ts';
 import type { Session } from '../progress.ts';
+import { tryWriting } from '../searches/store-failures.ts';
 import type { ExploreFinding } from './explore-results.ts';
 import type { Search } from './search.ts';
 import type { SearchMode } from './search-mode.ts';
@@ -38,7 +39,7 @@ export class FindingReporter {
     const others = await this.#storeAll(exploration.kinds.missingFrom(candidates));
     const stale = await this.#storeAll(staleRead === undefined ? [] : [staleRead]);
     const latest = shrunk.at(-1)?.shrunk?.store;
-    if (latest && others.length + stale.length > 0) makeLatest(store, latest);
+    if (latest && others.length + stale.length > 0) tryWriting(this.#session, () => makeLatest(store, latest));
     // The terminal shows an invariant first, but the results begin with its symptom.
     return [...worstFirst([...(keepGoing ? shrunk : shrunk.toReversed()), ...others]), ...stale];
   }
@@ -83,7 +84,7 @@ export class FindingReporter {
       violation: withOutputMasked(repeated.checker === 'determinism' ? repeated : found.violation),
       ...(found.situation && { situation: found.situation }),
       foundAfterS: Number(((this.#search.foundAfterMs.get(found) ?? 0) / 1000).toFixed(1)),
-      reproduce: storedCommandOf(found.spec, this.#options),
+      reproduce: storedCommandOf(found.spec, this.#options, this.#session),
       shrunk: stored.outcome?.results ?? null,
       schedule: stored.schedule,
     };

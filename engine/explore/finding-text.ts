@@ -33,11 +33,11 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
   if (small.hitRate !== undefined) return describeRealFinding({ small, stored }, small.hitRate, terminal, hasCommands);
   // The trace of one run cannot explain why two runs differ.
   if (violation.checker === 'determinism') {
-    return `  compare   ${asTyped(`ftest replay ${outcome?.results.store}`)}\n`;
+    return `  compare   ${asTyped(`ftest replay ${outcome?.results.store ?? schedule}`)}\n`;
   }
   const rerun = asTyped(`ftest ${spec.program === undefined ? `${spec.target} ` : ''}--schedule ${schedule}`);
   const resume = asTyped(`ftest shrink ${outcome?.results.store} --for 5m`);
-  const advice = outcome === undefined ? 'the run may not be minimal' : `to continue, run ${resume}`;
+  const advice = outcome?.results.store ? `to continue, run ${resume}` : 'the run may not be minimal';
   const commands = [
     `  shrunk    ${rerun}`,
     ...(isSmallest
@@ -151,7 +151,10 @@ function describeRealFinding(
   const { spec, isSmallest, isInterrupted } = small;
   const faults = spec.schedule?.faults ?? [];
   const client = commandFlagOf(small);
-  const resume = `to continue, run ${asTyped(`ftest shrink ${outcome?.results.store} --for 20m${client}`)}`;
+  const store = outcome?.results.store;
+  const resume = store
+    ? `to continue, run ${asTyped(`ftest shrink ${store} --for 20m${client}`)}`
+    : 'the run may not be minimal';
   const commands = [
     `  replay    ${asTyped(`ftest replay ${schedule}${client}`)}`,
     ...(isSmallest ? [] : [`            Shrinking ${isInterrupted ? 'was interrupted' : 'timed out'}; ${resume}`]),

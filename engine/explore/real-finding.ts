@@ -79,7 +79,7 @@ export async function shrinkRealRun(
     emit({ type: 'warning', message });
   }
   const { spec, hit, hitRate, isSmallest } = await shrinkByRepetition(scheduled, repeater, mayRaiseLoad);
-  const [scheduledSpec, schedule] = storeSchedule({ spec, violation: hit?.violation ?? violation }, options);
+  const [scheduledSpec, schedule] = storeSchedule({ spec, violation: hit?.violation ?? violation }, options, session);
   const outcome =
     hit === undefined ? original : await storeRecording({ ...hit, spec: scheduledSpec }, options, session);
   return {

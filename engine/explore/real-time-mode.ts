@@ -59,19 +59,20 @@ export async function realTimeMode(prepared: PreparedTest<'explore'>, session: S
       const stored: NearMiss[] = [];
       for (const { kind, reason, ...run } of nearMisses.all) {
         const { results } = await storeRecording(run, options, session);
-        stored.push({ kind, reason, store: results.store! });
+        if (results.store !== null) stored.push({ kind, reason, store: results.store });
       }
       return stored;
     },
     async store(finding) {
       const { violation } = finding;
       const outcome = await storeRecording(finding, options, session);
-      const [, schedule] = storeSchedule({ spec: scheduledTestOf(outcome), violation }, options);
+      const [, schedule] = storeSchedule({ spec: scheduledTestOf(outcome), violation }, options, session);
       return { outcome, history: outcome.history, schedule, violation };
     },
     async shrink(finding) {
       const run = await storeRecording(finding, options, session);
-      const message = `found a violation of ${finding.violation.checker}, and stored the run in ${run.results.store}`;
+      const place = run.results.store === null ? '' : `, and stored the run in ${run.results.store}`;
+      const message = `found a violation of ${finding.violation.checker}${place}`;
       if (!options.quiet) session.emit({ type: 'notice', message });
       return shrinkRealRun(run, finding.violation, workers, options.shrinkForMs ?? realShrinkMs, options, session);
     },

@@ -247,7 +247,7 @@ export class Search {
 
   #announce(finding: Finding): void {
     this.#announced.push(finding);
-    const reproduce = storedCommandOf(finding.spec, this.#options);
+    const reproduce = storedCommandOf(finding.spec, this.#options, this.#session);
     this.#session.emit({ type: 'reproducible', violation: finding.violation, reproduce });
   }
 

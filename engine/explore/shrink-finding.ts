@@ -1,6 +1,6 @@
 /** Shrinks a run that has a violation, and stores the result with its schedule. */
 
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { firstDifference } from '../../explore/runs/determinism.ts';
 import type { Finding, JobReport } from '../../explore/runs/job.ts';
@@ -18,6 +18,7 @@ import { type Registry, resolveTest } from '../../harness/run/resolved-test.ts';
 import { type Pool, startLocalPool, startPool } from '../../harness/run/worker-pool.ts';
 import { type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
 import { withDeadline } from '../../harness/support/deadline.ts';
+import { writeAtomically } from '../../harness/support/write-atomically.ts';
 import { testsCluster } from '../../harness/systems/target-kind.ts';
 import { displayText } from '../../history/display.ts';
 import { History } from '../../history/history.ts';
@@ -27,7 +28,8 @@ import { builtFile } from '../built-file.ts';
 import type { Session } from '../progress.ts';
 import { type Explanation, type FindingContext, FindingExplainer } from '../runs/causes/finding-explainer.ts';
 import { perform, type TestedRun } from '../runs/perform.ts';
-import { rerunStored, type StoreOptions } from '../runs/stored-run.ts';
+import { type Origin, rerunStored, type StoreOptions } from '../runs/stored-run.ts';
+import { type StoreObserver, tryWriting } from '../searches/store-failures.ts';
 import { type AttemptReport, answer, type WorkerRequest } from './worker-requests.ts';
 
 /** A pool of worker threads that run jobs until it is closed. */
@@ -171,9 +173,9 @@ export async function storeFinding(
   { spec, violation, ...context }: Finding & FindingContext,
   registry: Registry,
   options: StoreOptions,
-  session: Pick<Session, 'commandLine'>,
+  session: Origin,
 ): Promise<StoredFinding> {
-  const [saved, schedule] = storeSchedule({ spec, violation }, options);
+  const [saved, schedule] = storeSchedule({ spec, violation }, options, session);
   try {
     const explainer = new FindingExplainer(saved, context);
     const outcome = await rerunStored(saved, registry, options, session, explainer);
@@ -192,13 +194,17 @@ export async function storeFinding(
 }
 
 /** Writes a finding's schedule file. Returns the spec that names the file, and its path. */
-export const storeSchedule = ({ spec, violation }: Finding, options: StoreOptions): readonly [TestSpec, string] =>
-  writeSchedule(spec, violation.checker, displayText(violation.reason), options);
+export const storeSchedule = (
+  { spec, violation }: Finding,
+  options: StoreOptions,
+  observer: StoreObserver,
+): readonly [TestSpec, string] =>
+  writeSchedule(spec, violation.checker, displayText(violation.reason), options, observer);
 
 /** Returns the command for a run of a search. If the search planned its faults, it writes them to a schedule file. */
-export const storedCommandOf = (spec: TestSpec, options: StoreOptions): string =>
+export const storedCommandOf = (spec: TestSpec, options: StoreOptions, observer: StoreObserver = {}): string =>
   reproduceCommand(
-    spec.schedule === undefined ? spec : writeSchedule(spec, 'search', 'A run of a search.', options)[0],
+    spec.schedule === undefined ? spec : writeSchedule(spec, 'search', 'A run of a search.', options, observer)[0],
   );
 
 function writeSchedule(
@@ -206,23 +212,23 @@ function writeSchedule(
   kind: string,
   title: string,
   { store }: StoreOptions,
+  observer: StoreObserver,
 ): readonly [TestSpec, string] {
   const folder = join(store, 'schedules');
-  mkdirSync(folder, { recursive: true });
-  const file = writeWithoutOverwriting(join(folder, `${spec.target}-${kind}-${spec.seed}`), scheduleOf(spec, title));
+  const text = scheduleOf(spec, title);
+  const file = pathFor(text, join(folder, `${spec.target}-${kind}-${spec.seed}`));
+  tryWriting(observer, () => {
+    mkdirSync(folder, { recursive: true });
+    if (!existsSync(file)) writeAtomically(file, text);
+  });
   return [spec.schedule === undefined ? spec : { ...spec, schedule: { ...spec.schedule, file } }, file];
 }
 
-/**
- * Writes a schedule without overwriting a different one, and returns its path. Searches with the same seed produce the
- * same file names.
- */
-function writeWithoutOverwriting(stem: string, text: string): string {
+/** Returns a path that no different schedule has. Searches with the same seed produce the same file names. */
+function pathFor(text: string, stem: string): string {
   for (let number = 1; ; number++) {
     const path = `${stem}${number === 1 ? '' : `-${number}`}.yaml`;
-    if (existsSync(path) && readFileSync(path, 'utf8') !== text) continue;
-    writeFileSync(path, text);
-    return path;
+    if (!existsSync(path) || readFileSync(path, 'utf8') === text) return path;
   }
 }
 

@@ -14,6 +14,7 @@ import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type { LibraryOptions, Options } from '../options/table.ts';
 import { type Session, splitControls } from '../progress.ts';
+import { tryWriting } from '../searches/store-failures.ts';
 import { withCheckpoints } from '../simulator/checkpoints.ts';
 import { withRestarts } from '../simulator/restarts.ts';
 import type { Subject } from '../spec/parts.ts';
@@ -105,7 +106,8 @@ async function runSeeds(session: Session, fields: object): Promise<RunsResults |
     interrupted: tally.interrupted,
     isStrict: strict !== undefined,
   });
-  if (junit !== undefined) writeRunsJunit(junit, subject.spec, each, results);
+  const isInvalid = results.valid === false;
+  if (junit !== undefined) tryWriting(session, () => writeRunsJunit(junit, subject.spec, each, results), isInvalid);
   if (shard === undefined) return results;
   // Only some shards may have needed these options, and each may have made its own certificates.
   const wholeSpec = withOptions(
@@ -114,7 +116,7 @@ async function runSeeds(session: Session, fields: object): Promise<RunsResults |
   );
   const wholeTest = { spec: wholeSpec, runs: options.runs!, keepGoing };
   const shardResults = { ...results, shard: { ...readShard(shard), ...wholeTest, store: options.store, each } };
-  storeShard(shardResults);
+  tryWriting(session, () => storeShard(shardResults), isInvalid);
   return shardResults;
 }
 

@@ -7,6 +7,7 @@ import { pauseBetweenRoundsMs } from '../../harness/parts/recovery-phases.ts';
 import type { Test } from '../../harness/parts/test.ts';
 import type { Journal } from '../../harness/run/interfaces.ts';
 import { unrecorded } from '../../harness/run/memory-journal.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { untestedWarnings } from '../../harness/systems/server-definition.ts';
 import type { Op } from '../../history/op.ts';
@@ -17,12 +18,13 @@ import { ProgressTracker } from '../../reports/terminal/progress.ts';
 import { warn } from '../options/read-options.ts';
 import type { LibraryOptions } from '../options/table.ts';
 import { type Controls, type ProgressEvent, type Session, splitControls } from '../progress.ts';
+import { tryWriting, warnOfFailedWrite } from '../searches/store-failures.ts';
 import { restartAfter, withRestarts } from '../simulator/restarts.ts';
 import type { Parts } from '../spec/parts.ts';
 import { prepareTest, type SpecFields } from '../spec/prepare-test.ts';
 import { perform, type TestedRun } from './perform.ts';
 import { reportedToJunit } from './runs-results.ts';
-import { createStoredRun, explainerOfWholeRun, maskAborted, store, withMessagesNearViolation } from './stored-run.ts';
+import { createNewRun, explainerOfWholeRun, maskAborted, store, withMessagesNearViolation } from './stored-run.ts';
 import { checkStore, checkWritable } from './writable.ts';
 
 const manyRunsFields = ['runs', 'forMs', 'shard', 'queue', 'keepGoing'] as const;
@@ -86,12 +88,19 @@ async function runOnce(session: Session, fields: object): Promise<TestedRun> {
   if (given.store !== undefined) checkStore(given.store);
   emitWarnings(test, session);
 
-  const folder = given.store === undefined ? undefined : createStoredRun(spec, options, session);
+  const folder = given.store === undefined ? undefined : createNewRun(spec, options, session);
+  const failedWrites: unknown[] = [];
+  const deferFailedWrites = (): void => {
+    if (folder !== undefined) folder.onFailure = (error) => failedWrites.push(error);
+  };
+  // Real nodes may share the full disk, so a violation after that point could be a false alarm.
+  if (capabilitiesOf(spec.runtime).deterministic) deferFailedWrites();
   const violated = new AbortController();
   const isReported = session.isObserved && options.quiet !== true;
   const onEvent = (event: ProgressEvent): void => {
     if (isReported) session.emit(event);
     else if (event.type === 'runtime') process.stderr.write(`${event.message}\n`);
+    if (event.type === 'violation') deferFailedWrites();
     // The abort is deferred because the run is in the middle of a step.
     if (event.type === 'violation' && options.failFast) setImmediate(() => violated.abort());
   };
@@ -107,11 +116,17 @@ async function runOnce(session: Session, fields: object): Promise<TestedRun> {
       explainer?.watching(unrecorded),
     );
     const { valid, checkers } = outcome.results;
+    deferFailedWrites();
     if (folder && explainer && valid === false && checkers.determinism === undefined && !stopped.aborted)
       outcome = await explainer.explain(outcome, folder, registry);
     if (folder !== undefined)
       outcome = await store(folder, await withMessagesNearViolation(outcome, registry, stopped), options);
-    if (options.junit !== undefined) writeFileSync(options.junit, renderJunit([outcome]));
+    for (const error of failedWrites) {
+      if (valid !== false) throw error;
+      warnOfFailedWrite(error, session);
+    }
+    const { junit } = options;
+    if (junit !== undefined) tryWriting(session, () => writeFileSync(junit, renderJunit([outcome])), valid === false);
     return outcome;
   } catch (error) {
     if (restartAfter(error)) {

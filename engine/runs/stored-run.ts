@@ -18,9 +18,11 @@ import { isApplicationRun } from '../../reports/application/run-text.ts';
 import { renderJunit } from '../../reports/ci/junit.ts';
 import { withHeadline } from '../../reports/explain/headline.ts';
 import { locationsIn, readExcerpts } from '../../reports/explain/source-excerpts.ts';
-import { createRun, type StoredRun } from '../../reports/store/store.ts';
+import type { RunOrigin } from '../../reports/store/recorded-run.ts';
+import { createRun, StoredRun } from '../../reports/store/store.ts';
 import type { StoredSteps } from '../../reports/store/stored-steps.ts';
 import type { Session } from '../progress.ts';
+import { type StoreObserver, tryWriting, warnOfFailedWrite } from '../searches/store-failures.ts';
 import { build, version } from '../version.ts';
 import { perform, type TestedRun } from './perform.ts';
 import { scheduledTestOf } from './run-schedule.ts';
@@ -32,7 +34,7 @@ export interface StoreOptions {
   readonly source?: boolean;
 }
 
-type Origin = Pick<Session, 'commandLine'>;
+export type Origin = Pick<Session, 'commandLine'> & StoreObserver;
 
 /** Observes a run, and adds what it saw to the outcome before that is stored. */
 export interface Explainer {
@@ -107,16 +109,27 @@ export async function withMessagesNearViolation(
   return rerun.messages === undefined ? outcome : { ...outcome, messages: rerun.messages };
 }
 
-export function createStoredRun(spec: TestSpec, options: StoreOptions, { commandLine }: Origin): StoredRun {
-  const run = createRun(options.store, {
-    spec: maskedSpec(spec),
-    versions: { ftest: version, ...(build && { build }), node: process.versions.node },
-    processor: process.arch,
-    ...(spec.simulator !== undefined && { workingFolder: process.cwd() }),
-    commandLine: maskSecrets(commandLine ?? reproduceCommand(spec)),
-    startedAt: new Date().toISOString(),
-  });
+const originOf = (spec: TestSpec, { commandLine }: Origin): RunOrigin => ({
+  spec: maskedSpec(spec),
+  versions: { ftest: version, ...(build && { build }), node: process.versions.node },
+  processor: process.arch,
+  ...(spec.simulator !== undefined && { workingFolder: process.cwd() }),
+  commandLine: maskSecrets(commandLine ?? reproduceCommand(spec)),
+  startedAt: new Date().toISOString(),
+});
+
+/** Creates the folder of a run whose verdict is not known yet. Throws StoreNotWritable. */
+export function createNewRun(spec: TestSpec, options: StoreOptions, origin: Origin): StoredRun {
+  const run = createRun(options.store, originOf(spec, origin));
   if (options.report && !spec.isScenario) run.messagesFromMs = 0;
+  return run;
+}
+
+/** Creates the folder of a run that has been checked already, so a failed write only causes a warning. */
+export function createStoredRun(spec: TestSpec, options: StoreOptions, origin: Origin): StoredRun {
+  const run = tryWriting(origin, () => createNewRun(spec, options, origin));
+  if (run === undefined) return new StoredRun(options.store, originOf(spec, origin), undefined);
+  run.onFailure = (error) => warnOfFailedWrite(error, origin);
   return run;
 }
 
@@ -163,7 +176,7 @@ function maskRecorded(run: StoredRun, outcome: TestedRun): TestedRun {
   };
 }
 
-/** Closes the history, and writes results.json, junit.xml, and index.html. */
+/** Closes the history, and writes results.json, junit.xml, and index.html. The results name no file that a failed write has left out. */
 export async function store(run: StoredRun, exact: TestedRun, options: StoreOptions): Promise<TestedRun> {
   const outcome = maskRecorded(run, exact);
   const { spec, history } = outcome;
@@ -174,14 +187,15 @@ export async function store(run: StoredRun, exact: TestedRun, options: StoreOpti
     report: options.report ? `${run.path}/index.html` : null,
   };
   run.writeResults(results);
+  const folder = run.hasFailed ? null : run.path;
   run.writeFile('junit.xml', renderJunit([{ results, spec }]));
   const scheduled = capabilitiesOf(spec.runtime).deterministic ? spec : scheduledTestOf(exact);
   if (scheduled.schedule !== undefined) {
     const { scheduleOf } = await import('../../harness/results/schedule-of.ts');
     run.writeFile('schedule.yaml', scheduleOf(scheduled));
   }
-  const steps = isApplicationRun(outcome) ? await storeSteps(run, outcome, options) : {};
-  if (options.report) {
+  const steps = isApplicationRun(outcome) && !run.hasFailed ? await storeSteps(run, outcome, options) : {};
+  if (options.report && !run.hasFailed) {
     const { renderHtml, timeOfInterest, messagesAround } = await import('../../reports/html/html.ts');
     const { readNodeLogs } = await import('../../reports/html/node-logs.ts');
     const input = { results, spec: maskedSpec(spec), history };
@@ -191,7 +205,11 @@ export async function store(run: StoredRun, exact: TestedRun, options: StoreOpti
     run.writeFile('index.html', renderHtml({ ...input, ...steps, messages, logs: readNodeLogs(run.path) }));
   }
   // Shrinking in real time takes its faults from the history.
-  return { ...outcome, history: exact.history, results };
+  return {
+    ...outcome,
+    history: exact.history,
+    results: run.hasFailed ? { ...results, store: folder, report: null } : results,
+  };
 }
 
 async function storeSteps(run: StoredRun, outcome: TestedRun, { source }: StoreOptions): Promise<StoredSteps> {

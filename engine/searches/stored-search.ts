@@ -8,32 +8,54 @@ import { NotARun, readJson } from '../../reports/store/recorded-run.ts';
 import { createFolder, type FolderName, replaceFile } from '../../reports/store/store.ts';
 import { type RegisteredSearch, searchKindOf } from '../search-kinds.ts';
 import type { SearchKind, StoredSearch } from './search-kind.ts';
+import { type StoreObserver, tryWriting } from './store-failures.ts';
 
 /** Increases only if an older ftest would misread a store file. */
 const format = 1;
 
 export const findingsFolder = 'findings';
 
-/** Returns the path of the new folder. Throws StoreNotWritable. */
-export const createSearchFolder = (store: string, name: FolderName): string =>
-  createFolder(store, name, (path) => {
-    mkdirSync(join(path, findingsFolder));
-    return path;
-  });
+/**
+ * Returns the path of the new folder. Throws StoreNotWritable, unless the search has a finding: it then warns `ofFinding`, and returns
+ * the path of a folder that does not exist.
+ */
+export function createSearchFolder(store: string, name: FolderName, ofFinding?: StoreObserver): string {
+  const create = (): string =>
+    createFolder(store, name, (path) => {
+      mkdirSync(join(path, findingsFolder));
+      return path;
+    });
+  return ofFinding === undefined ? create() : (tryWriting(ofFinding, create) ?? join(store, 'not-stored'));
+}
 
-/** Writes the store file, junit.xml, and index.html. `junit` is the path of a further copy. */
+/**
+ * Writes the store file, junit.xml, and index.html. `junit` is the path of a further copy. If the search is invalid and has
+ * an `observer`, a failed write only causes a warning. Resolves with whether the folder has a report.
+ */
 export async function storeSearch<Search extends StoredSearch>(
   registered: RegisteredSearch<Search>,
   folder: string,
   search: Search,
   { report, junit }: { readonly report: boolean; readonly junit?: string | undefined },
-): Promise<void> {
+  observer?: StoreObserver,
+): Promise<boolean> {
   const kind = await registered.load();
-  replaceFile(join(folder, registered.storeFile), `${JSON.stringify({ format, ...search }, null, 2)}\n`);
+  const write = (
+    path: string,
+    text: string,
+    writeFile: (path: string, text: string) => void = replaceFile,
+  ): boolean => {
+    const writeText = (): true => {
+      writeFile(path, text);
+      return true;
+    };
+    return tryWriting(observer ?? {}, writeText, observer !== undefined && search.results.valid === false) ?? false;
+  };
+  write(join(folder, registered.storeFile), `${JSON.stringify({ format, ...search }, null, 2)}\n`);
   const xml = kind.renderJunit(search);
-  replaceFile(join(folder, 'junit.xml'), xml);
-  if (junit !== undefined) writeFileSync(junit, xml);
-  if (report) replaceFile(join(folder, 'index.html'), await kind.renderPage(search, { source: true }));
+  write(join(folder, 'junit.xml'), xml);
+  if (junit !== undefined) write(junit, xml, writeFileSync);
+  return report && write(join(folder, 'index.html'), await kind.renderPage(search, { source: true }));
 }
 
 export const openSearch: OpenSearch = async (folder) => {

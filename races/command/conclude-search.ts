@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { type GivenOptions, withDefaults } from '../../engine/options/table.ts';
 import type { Session } from '../../engine/progress.ts';
 import { searchKinds } from '../../engine/search-kinds.ts';
+import { type StoreObserver, tryWriting } from '../../engine/searches/store-failures.ts';
 import { createSearchFolder, findingsFolder, storeSearch } from '../../engine/searches/stored-search.ts';
 import { build, version } from '../../engine/version.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
@@ -13,7 +14,7 @@ import { unnamedStack } from '../../harness/systems/stack.ts';
 import { locationsIn, readExcerpts } from '../../reports/explain/source-excerpts.ts';
 import { replaceFile } from '../../reports/store/store.ts';
 import { failedReplaysFile } from '../model/harvest/failed-replay.ts';
-import type { RaceSearchResults } from '../model/results.ts';
+import type { RaceFinding, RaceSearchResults } from '../model/results.ts';
 import {
   hasFailedTest,
   isFailing,
@@ -39,15 +40,19 @@ export interface SearchOrigin extends Pick<RaceResults, 'runsAsProcesses' | 'run
 export async function concludeSearch(
   found: RaceSearchResults,
   origin: SearchOrigin,
-  { signal, commandLine }: Pick<Session, 'signal' | 'commandLine'>,
+  session: Pick<Session, 'signal' | 'commandLine'> & StoreObserver,
 ): Promise<RaceResults> {
+  const { signal, commandLine } = session;
   const { spec, given } = origin;
   const { store, source, junit } = withDefaults('races', given);
   const startedAt = origin.startedAt.toISOString();
-  const folder = createSearchFolder(store, { series: `${spec.target}-races`, startedAt, seed: spec.seed });
+  const isInvalid = found.findings.some((finding) => failsSearch(finding, given));
+  const name = { series: `${spec.target}-races`, startedAt, seed: spec.seed };
+  const folder = createSearchFolder(store, name, isInvalid ? session : undefined);
+  const write = (path: string, text: string): void => tryWriting(session, () => replaceFile(path, text), isInvalid);
   const results = resultsOf(found, origin, folder, signal.aborted);
   const { findings } = results;
-  for (const finding of findings) replaceFile(finding.file, formatFindingFile(spec.target, given, finding));
+  for (const finding of findings) write(finding.file, formatFindingFile(spec.target, given, finding));
   if (results.newlyAccepted > 0) addAccepted(results.acceptedFile, spec.target, findings);
   const locations = findings.flatMap(({ steps }) => locationsIn(steps));
   const search = {
@@ -57,17 +62,22 @@ export async function concludeSearch(
     results,
     excerpts: source ? readExcerpts(locations) : {},
   };
-  if (results.failedReplays) replaceFile(join(folder, failedReplaysFile), formatFailedReplays(results.failedReplays));
-  await storeSearch(searchKinds.races, folder, search, { report: results.report !== null, junit });
-  return results;
+  if (results.failedReplays) write(join(folder, failedReplaysFile), formatFailedReplays(results.failedReplays));
+  const files = { report: results.report !== null, junit };
+  return (await storeSearch(searchKinds.races, folder, search, files, session))
+    ? results
+    : { ...results, report: null };
 }
+
+const failsSearch = ({ kind }: RaceFinding, { accept, strict }: GivenOptions<'races'>): boolean =>
+  !accept && isFailing(kind, strict);
 
 function resultsOf(found: RaceSearchResults, origin: SearchOrigin, folder: string, interrupted: boolean): RaceResults {
   const { spec, given, accepted, isByValue, startedAt } = origin;
   const names = fileNamesOf(found.findings);
   const findings = found.findings.map((finding, index): ReportedRace => {
     const file = join(folder, findingsFolder, names[index]!);
-    const fails = !given.accept && isFailing(finding.kind, given.strict);
+    const fails = failsSearch(finding, given);
     const { test, harvest } = sourceOptionsOf(given, finding);
     return { ...finding, fails, file, replay: isByValue ? null : replayCommandOf(file, { test, harvest }) };
   });

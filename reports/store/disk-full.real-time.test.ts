@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, realpathSync } from 'node:fs';
+import { mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { ftest, temporaryFolder } from '../../cli/testing/ftest.ts';
@@ -38,4 +38,16 @@ describe('a disk that fills up during the run', () => {
     expect(replayed.stdout).toMatch(/^identical .*(?:incomplete|truncated|cut short)/);
     expect(replayed.code).toBe(0);
   });
+
+  test.for(['raft --runs 50', 'explore raft --rounds 3 --workers 1 --shrink-for 1'])(
+    '%s still exits with 1 after a violation',
+    async (command, context) => {
+      if (!mounted) context.skip('mounting a tmpfs requires root');
+      expect(() => writeFileSync(join(store, 'filler'), Buffer.alloc(2 ** 20))).toThrow('ENOSPC');
+      const options = '--bug stale-read --nemesis partition --time-limit 10 --nemesis-interval 2 --seed 1 --json';
+      const { code, stdout, stderr } = await ftest([...`${command} ${options}`.split(' '), '--store', store], { cwd });
+      expect(stderr).toMatch(/warning: .*ENOSPC/);
+      expect([code, JSON.parse(stdout).valid]).toEqual([1, false]);
+    },
+  );
 });

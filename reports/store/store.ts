@@ -72,6 +72,11 @@ function storeErrorOf(path: string, error: unknown): StoreFailed {
   return new StoreFailed(`cannot write ${path} (${code}); the history recorded so far is intact`, { cause: error });
 }
 
+interface HistoryDigest {
+  readonly lines: number;
+  readonly sha256: string;
+}
+
 /** An append-only file of lines. After a partial write, it is truncated to the last complete line. */
 class LineFile {
   path: string;
@@ -83,7 +88,7 @@ class LineFile {
   bytes = 0;
   lines = 0;
   #failed = false;
-  #sha256: string | undefined;
+  #isClosed = false;
 
   constructor(path: string, write: WriteBytes) {
     this.path = path;
@@ -122,25 +127,30 @@ class LineFile {
     this.lines += lines;
   }
 
-  /** Flushes and returns the hex SHA-256 of the contents so far. */
-  digest(): string {
-    this.flush();
-    return this.#sha256 ?? this.#hash.copy().digest('hex');
+  /** Describes the lines that have been flushed. */
+  get written(): HistoryDigest {
+    return { sha256: this.#hash.copy().digest('hex'), lines: this.lines };
   }
 
-  /** Closes the file and returns its hex SHA-256. Safe to call again, even after it has thrown. */
-  close(): string {
-    if (this.#sha256 !== undefined) return this.#sha256;
+  /** Safe to call again, even after it has thrown. */
+  close(): void {
     this.flush();
-    closeSync(this.#fd);
-    this.#sha256 = this.#hash.digest('hex');
-    return this.#sha256;
+    this.closeWithoutFlush();
+  }
+
+  closeWithoutFlush(): void {
+    if (!this.#isClosed) closeSync(this.#fd);
+    this.#isClosed = true;
   }
 
   /** Closes the file, and replaces another one with it. */
   closeAs(path: string): void {
     this.close();
-    renameSync(this.path, path);
+    try {
+      renameSync(this.path, path);
+    } catch (error) {
+      throw storeErrorOf(path, error);
+    }
     this.path = path;
   }
 }
@@ -199,66 +209,87 @@ type RunFile =
   | 'trace.txt'
   | 'schedule.yaml';
 
-/** A run that is being written. Its methods throw StoreFailed or DiskFull if a write fails. */
+/** A run that is being written. Its methods throw StoreFailed or DiskFull if a write fails, unless it has `onFailure`. */
 export class StoredRun implements Journal {
   /** The run's folder. */
   readonly path: string;
   /** The time from which the runtime should record messages. Set only if a report will show them. */
   messagesFromMs: number | undefined;
+  /** If set, it receives the error of the first write that fails, and all later writes are skipped. */
+  onFailure: ((error: unknown) => void) | undefined;
   readonly #write: WriteBytes;
   readonly origin: RunOrigin;
-  #history: LineFile;
+  /** Undefined if the folder could not be created. */
+  #history: LineFile | undefined;
   readonly #logs = new Map<string, LineFile>();
-  #closed: { readonly lines: number; readonly sha256: string } | undefined;
+  #closed: HistoryDigest | undefined;
+  #hasFailed: boolean;
 
-  constructor(path: string, origin: RunOrigin, write: WriteBytes) {
+  /** @param write undefined for a run without a folder, which skips all writes */
+  constructor(path: string, origin: RunOrigin, write: WriteBytes | undefined) {
     this.path = path;
-    this.#write = write;
+    this.#write = write ?? writeBytes;
     this.origin = origin;
+    this.#hasFailed = write === undefined;
+    if (write === undefined) return;
     writeFileSync(join(path, 'test.json'), `${JSON.stringify(origin, null, 2)}\n`);
     mkdirSync(join(path, 'nodes'));
     this.#history = new LineFile(join(path, 'history.jsonl'), write);
   }
 
+  /** Whether writes have been skipped. */
+  get hasFailed(): boolean {
+    return this.#hasFailed;
+  }
+
   record(op: Op): void {
-    this.#history.append(`${encodeOp(withFaultMasked(op))}\n`);
+    this.#attempt(() => this.#history!.append(`${encodeOp(withFaultMasked(op))}\n`));
   }
 
   log(node: string, time: number, text: string): void {
-    const log = getOrInsert(this.#logs, node, () => this.#open(join(this.path, 'nodes', `${fileName(node)}.log`)));
-    log.append(`${logTime(time)} ${text.replaceAll('\n', '\n    ')}\n`);
+    this.#attempt(() => {
+      const log = getOrInsert(this.#logs, node, () => this.#open(join(this.path, 'nodes', `${fileName(node)}.log`)));
+      log.append(`${logTime(time)} ${text.replaceAll('\n', '\n    ')}\n`);
+    });
   }
 
   flush(): void {
-    this.#history.flush();
-    for (const log of this.#logs.values()) log.flush();
+    this.#attempt(() => {
+      this.#history!.flush();
+      for (const log of this.#logs.values()) log.flush();
+    });
   }
 
   /** Replaces the recorded history atomically. Call it before `close`. */
   replaceHistory(ops: Iterable<Op>): void {
-    const { path } = this.#history;
-    this.#history.close();
-    this.#history = this.#open(`${path}.partial`);
-    for (const op of ops) this.record(op);
-    this.#history.closeAs(path);
+    this.#attempt(() => {
+      const { path } = this.#history!;
+      this.#history!.close();
+      this.#history = this.#open(`${path}.partial`);
+      for (const op of ops) this.record(op);
+      if (!this.#hasFailed) this.#history.closeAs(path);
+    });
   }
 
   /** Closes the logs, and applies `edit` to the text of each line. */
   editLogs(edit: (line: string) => string): void {
-    for (const log of this.#logs.values()) {
-      log.close();
-      const edited = this.#open(`${log.path}.partial`);
-      for (const line of linesOf(log.path)) {
-        const textStart = line.indexOf(' ') + 1;
-        edited.append(`${line.slice(0, textStart)}${edit(line.slice(textStart))}\n`);
+    this.#attempt(() => {
+      for (const log of this.#logs.values()) {
+        log.close();
+        const edited = this.#open(`${log.path}.partial`);
+        for (const line of linesOf(log.path)) {
+          const textStart = line.indexOf(' ') + 1;
+          edited.append(`${line.slice(0, textStart)}${edit(line.slice(textStart))}\n`);
+        }
+        edited.closeAs(log.path);
       }
-      edited.closeAs(log.path);
-    }
+    });
   }
 
   /** Returns the line count and SHA-256 of the history so far. */
-  digest(): { readonly lines: number; readonly sha256: string } {
-    return { sha256: this.#history.digest(), lines: this.#history.lines };
+  digest(): HistoryDigest {
+    this.#attempt(() => this.#history!.flush());
+    return this.#history?.written ?? { sha256: createHash('sha256').digest('hex'), lines: 0 };
   }
 
   /**
@@ -266,12 +297,13 @@ export class StoredRun implements Journal {
    * history larger than `gzipAboveBytes` becomes history.jsonl.gz. Safe to call again, even after it has thrown because
    * the disk is full; the result then describes the lines that were written.
    */
-  close(): { readonly lines: number; readonly sha256: string } {
+  close(): HistoryDigest {
     if (this.#closed !== undefined) return this.#closed;
-    const sha256 = this.#history.close();
-    for (const log of this.#logs.values()) log.close();
-    if (this.#history.bytes > gzipAboveBytes) gzipFile(this.#history.path);
-    this.#closed = { lines: this.#history.lines, sha256 };
+    this.flush();
+    for (const file of [this.#history, ...this.#logs.values()]) file?.closeWithoutFlush();
+    this.#attempt(() => this.#history!.bytes > gzipAboveBytes && gzipFile(this.#history!.path));
+    const { lines, sha256 } = this.digest();
+    this.#closed = { lines, sha256 };
     return this.#closed;
   }
 
@@ -283,13 +315,13 @@ export class StoredRun implements Journal {
 
   /** The path of history.jsonl, or of history.jsonl.gz if `close` compressed it. */
   get historyPath(): string {
-    return findHistory(this.path) ?? this.#history.path;
+    return findHistory(this.path) ?? join(this.path, 'history.jsonl');
   }
 
   /** Replaces a file of the run atomically, and returns its path. */
   writeFile(name: RunFile, content: string): string {
     const path = join(this.path, name);
-    replaceFile(path, content, this.#write);
+    this.#attempt(() => replaceFile(path, content, this.#write));
     return path;
   }
 
@@ -299,6 +331,17 @@ export class StoredRun implements Journal {
 
   writeResults(results: Results): void {
     this.writeFile('results.json', `${JSON.stringify(results, null, 2)}\n`);
+  }
+
+  #attempt(write: () => void): void {
+    if (this.#hasFailed) return;
+    try {
+      write();
+    } catch (error) {
+      if (this.onFailure === undefined || !(error instanceof StoreFailed)) throw error;
+      this.#hasFailed = true;
+      this.onFailure(error);
+    }
   }
 
   #open(path: string): LineFile {

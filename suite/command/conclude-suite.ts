@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { Options } from '../../engine/options/table.ts';
 import type { Session } from '../../engine/progress.ts';
 import { searchKinds } from '../../engine/search-kinds.ts';
+import { tryWriting } from '../../engine/searches/store-failures.ts';
 import { createSearchFolder, findingsFolder, storeSearch } from '../../engine/searches/stored-search.ts';
 import { build, version } from '../../engine/version.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
@@ -37,7 +38,7 @@ const nameLengthMax = 80;
 export const replayCommandOf = (file: string, suite: string): string =>
   `ftest replay ${shellWord(file)} --suite ${shellWord(suite)}`;
 
-function storeFindings({ suite, command, results }: FinishedSearch, folder: string): readonly TestResult[] {
+function storeFindings({ suite, command, results, session }: FinishedSearch, folder: string): readonly TestResult[] {
   const names = new Set<string>();
   return results.map(({ test, findings, ...result }) => {
     const stem = fileName(test.name || test.program)
@@ -49,7 +50,8 @@ function storeFindings({ suite, command, results }: FinishedSearch, folder: stri
       names.add(name.toLowerCase());
       const file = join(folder, findingsFolder, `${name}.yaml`);
       const kept = { ...finding, suite: command, test, build: suite.programs.get(test.program)!.digest };
-      replaceFile(file, formatSuiteFinding(kept, `${describeTest(test)} ${headlineOf(finding)}`));
+      const text = formatSuiteFinding(kept, `${describeTest(test)} ${headlineOf(finding)}`);
+      tryWriting(session, () => replaceFile(file, text));
       return { ...finding, file, reproduce: asTyped(replayCommandOf(file, command)) };
     });
     return { test, ...result, findings: stored };
@@ -78,7 +80,12 @@ function describeShortage({ searches, options: { rounds, forMs }, session }: Fin
 
 export async function concludeSuite(search: FinishedSearch): Promise<SuiteResults> {
   const { suite, searches, seed, startedAt, options, session } = search;
-  const path = createSearchFolder(options.store, { series: 'suite', startedAt, seed });
+  const hasFinding = search.results.some(({ findings }) => findings.length > 0);
+  const path = createSearchFolder(
+    options.store,
+    { series: 'suite', startedAt, seed },
+    hasFinding ? session : undefined,
+  );
   const tests = storeFindings(search, path);
   const features = new UnmodelledFeatures();
   for (const { harmlessFeatures } of searches) features.add(...harmlessFeatures.all);
@@ -95,6 +102,7 @@ export async function concludeSuite(search: FinishedSearch): Promise<SuiteResult
     ...(options.report && { report: join(path, 'index.html') }),
   });
   const stored = { results, startedAt, commandLine: session.commandLine, versions: { ftest: version, build } };
-  await storeSearch(searchKinds.suite, path, stored, { report: options.report });
-  return results;
+  const hasReport = await storeSearch(searchKinds.suite, path, stored, { report: options.report }, session);
+  const { report: _, ...withoutReport } = results;
+  return hasReport ? results : withoutReport;
 }
