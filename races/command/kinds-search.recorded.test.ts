@@ -171,7 +171,10 @@ describe('a search does not fail for', () => {
     expect(await search(sending('/limited'), { hasRedis: true, stages: 4 })).toMatchObject({
       valid: true,
       findings: [],
-      gaps: [{ code: 'counted-attempts', subjects: ['cache hits:ann'] }],
+      gaps: [
+        { code: 'retry-requested', subjects: ['POST /limited (409)'] },
+        { code: 'counted-attempts', subjects: ['cache hits:ann'] },
+      ],
     });
   });
 

@@ -210,6 +210,14 @@ export const gapKinds = {
     reason: 'these keys can expire during a hold or after a crash, and were not compared there',
     remedy: 'Give them a longer lifetime in the test.',
   },
+  'missing-keys': {
+    reason: 'these keys were missing before they could expire, which was allowed because they may be a cache',
+    remedy: 'If one holds the only copy of its data, check it with an audit.',
+  },
+  'retry-requested': {
+    reason: 'these requests were refused only in a race, with a reply that may ask for a retry',
+    remedy: 'Make sure that their clients retry.',
+  },
   'counted-attempts': {
     reason: 'a refused or interrupted request still counts here, as in a rate limiter',
     remedy: 'If it must not, write a scenario that checks the count.',

@@ -4,7 +4,7 @@ import { Comparison } from './comparison.ts';
 import { post, racyDeposit, reply, safeDeposit, staleReply } from './testing/scripted-application.ts';
 import { runContext } from './testing/scripted-cluster.ts';
 import { firstPairOf, outcomeOf, search } from './testing/scripted-search.ts';
-import { add, count, insert, read, write } from './testing/scripted-statements.ts';
+import { add, claim, count, insert, read, statement, write } from './testing/scripted-statements.ts';
 
 const lostUpdate = 'state in accounts.value';
 
@@ -108,6 +108,42 @@ describe('data that is not compared', () => {
     const lasting = await search({ requests: [request], lifetimesMs: { [key]: lifetimeMs + 1 } });
     expectNoGap('short-lived-keys', lasting);
     expect(outcomeOf(lasting, form)).toBe(finding);
+  });
+
+  test('a missing key that expires late is lost, unless a request refills it', async () => {
+    const searchWith = (readsFirst) => {
+      function* handle({ script }) {
+        if (readsFirst) yield* count('drafts');
+        yield* add('accounts');
+        const { database } = yield statement('insert', 'drafts');
+        if (script !== 'race') database.insert('drafts', { value: 'text' });
+      }
+      return search({ requests: [post('/drafts', handle)], lifetimesMs: { drafts: 86_400_000 } });
+    };
+    const kept = await searchWith(false);
+    expectNoGap('missing-keys', kept);
+    expect(outcomeOf(kept)).toBe('state in drafts');
+
+    const cached = await searchWith(true);
+    expectGap('missing-keys', cached, 'drafts');
+    expect(outcomeOf(cached)).toBe('passed');
+  });
+
+  test('a refusal that only a race gives is a finding, unless it asks for a retry', async () => {
+    const searchWith = (status) => {
+      function* handle() {
+        if ((yield* read('members')) === 0 && !(yield* claim('members'))) return reply(status);
+        yield* insert('visits');
+      }
+      return search({ requests: [post('/visits', handle)] });
+    };
+    const refused = await searchWith(422);
+    expectNoGap('retry-requested', refused);
+    expect(outcomeOf(refused)).toBe('reply');
+
+    const retried = await searchWith(409);
+    expectGap('retry-requested', retried, 'POST /visits (409)');
+    expect(outcomeOf(retried)).toBe('passed');
   });
 
   test('a run with two copies is compared with serial runs that have two', async () => {

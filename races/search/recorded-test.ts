@@ -179,8 +179,9 @@ async function recordWith(trials: Trials, ignored: readonly string[]): Promise<R
     return `${subject} ran once, but failed with another seed: ${withHints(laterFailure)}`;
 
   const recorded = recordedTwice(first, second);
-  const rules = rulesOf(recording!, second, recorded, ignored);
-  const requests = testRequestsOf(recorded, rules);
+  const learned = rulesOf(recording!, second, recorded, ignored);
+  const requests = testRequestsOf(recorded, learned);
+  const rules = { ...learned, keptKeys: allowances.cachedKeys.recognize(recorded.map(([request]) => request)) };
   const gaps = gapsOf(first, requests);
   noteBlindSpots(gaps, rules);
   noteLostRoutes(gaps, trials.source, requests);

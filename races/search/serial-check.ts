@@ -60,17 +60,49 @@ export class SerialCheck {
   }
 
   /** Resolves with undefined if the run equals a serial run. */
-  async exactly({ run, order, variations, rules }: Question): Promise<Anomaly | undefined> {
+  async exactly(question: Question): Promise<Anomaly | undefined> {
+    const { anomaly, serial } = await this.#compareWithSerial(question);
+    if (!concernsData(anomaly)) this.#noteExcuses(question, serial);
+    return anomaly;
+  }
+
+  /** Also resolves with the serial runs that were needed. */
+  async #compareWithSerial({
+    run,
+    order,
+    variations,
+    rules,
+  }: Question): Promise<{ readonly anomaly: Anomaly | undefined; readonly serial: readonly Run[] }> {
     const serial = new Set<Run>();
     let anomaly: Anomaly | undefined;
     for (const variation of variations) {
       for (const group of this.ordersFor(run)) {
         for (const each of group) serial.add(await this.#serial.inOrder(each, variation));
         anomaly = this.#anomalyOf(run, order, [...serial], rules);
-        if (anomaly === undefined) return undefined;
+        if (anomaly === undefined) return { anomaly, serial: [...serial] };
       }
     }
-    return anomaly;
+    return { anomaly, serial: [...serial] };
+  }
+
+  /** Whether a run would have the data of a serial run if it had other replies. */
+  async #hasSerialData(question: Question, run: Run): Promise<boolean> {
+    return !concernsData((await this.#compareWithSerial({ ...question, run })).anomaly);
+  }
+
+  /** Adds gaps for the missing keys and the refusals without which a run would equal none of these serial runs. */
+  #noteExcuses({ run, order, rules }: Question, serial: readonly Run[]): void {
+    const { gaps } = this.#test;
+    const { form, first, second, fault, expectsOnce } = this.#pair;
+    const runs = [run, ...serial];
+    gaps.add('short-lived-keys', allowances.expiringKeys.rule(runs));
+    const strict = allowances.cachedKeys.rule(rules, runs);
+    const { differences = [] } = (strict && this.#anomalyOf(run, order, serial, strict)) ?? {};
+    const isCache = (table: string): boolean => strict!.keptKeys.includes(table) && !rules.keptKeys.includes(table);
+    gaps.add('missing-keys', differences.map(({ table }) => table).filter(isCache));
+    if (!['twice', 'pair', 'webhook'].includes(form) || fault !== undefined || expectsOnce) return;
+    for (const index of allowances.retryRequests.rule(run, serial))
+      gaps.add('retry-requested', [`${[first, second][index]!.name} (${run.replies[index]!.status})`]);
   }
 
   /** Like `exactly`, but allows counted attempts and spare sessions. A refusal without such a status only differs in its reply. */
@@ -82,7 +114,7 @@ export class SerialCheck {
     if (!concernsData(exact) || form === 'job' || form === 'lost-response' || expectsOnce)
       return exact && { ...exact, counted: [], notes: [] };
     const skipped = withSkippedJob(this.#pair, given.run);
-    if (skipped !== undefined && !concernsData(await this.exactly({ ...given, run: skipped }))) return undefined;
+    if (skipped !== undefined && (await this.#hasSerialData(given, skipped))) return undefined;
     const usual = await this.#usualReplies();
     const refused = usual && allowances.hiddenRefusals.rule(given.run, usual);
     const counted = await this.#countedAttempts(refused ?? given.run, given.rules);
@@ -91,7 +123,7 @@ export class SerialCheck {
     const anomaly = await this.#allowingSessions(question);
     if (anomaly === undefined) return undefined;
     const explains = async (run: Run | undefined): Promise<boolean> =>
-      run !== undefined && isAboutData(anomaly) && !concernsData(await this.exactly({ ...question, run }));
+      run !== undefined && isAboutData(anomaly) && (await this.#hasSerialData(question, run));
     if (await explains(refused))
       return { kind: 'reply', nearest: anomaly.nearest, differences: [], counted, notes: [hiddenRefusalNote] };
     const mayBeRefusal = await explains(usual && withComplaintsRefused(given.run, usual));

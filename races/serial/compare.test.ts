@@ -104,6 +104,13 @@ describe('equality up to renaming', () => {
     expect(placesBetween([entry(10)], [])).toEqual(['cache']);
   });
 
+  test('a key that is not a cache may not be missing before it expires', () => {
+    const kept = { ...rules, keptKeys: ['cart'] };
+    const cart = (lifetimeMs) => ({ ...insert('cart', { value: 'pear' }), expires: true, lifetimeMs });
+    expect([900, 1100].map((ms) => placesBetween([], [cart(ms)], kept))).toEqual([[], ['cart']]);
+    expect(placesBetween([{ table: 'cart', before: { value: 'pear' }, expires: true }], [], kept)).toEqual(['cart']);
+  });
+
   test('tables and columns can be ignored', () => {
     const rows = (n) => [insert('log_2026', { n }), insert('t', { version: n, n })];
     expect(placesBetween(rows(1), rows(2), { ...rules, ignored: ['log_*', '*.version'] })).toEqual(['t.n']);
@@ -119,7 +126,8 @@ describe('equality up to renaming', () => {
 });
 
 describe('the kinds of anomaly', () => {
-  const [ok, refused, error] = [{ kind: 'ok' }, { kind: 'refused' }, { kind: 'error' }];
+  const [ok, refused, error] = [{ kind: 'ok' }, { kind: 'refused', status: 400 }, { kind: 'error' }];
+  const conflict = { ...refused, status: 409 };
   const outcome = (count, ...replies) => ({
     replies,
     context,
@@ -132,9 +140,13 @@ describe('the kinds of anomaly', () => {
     [outcome(2, ok, ok), singleUse, 'state'],
     [outcome(1, ok, ok), singleUse, 'reply'],
     [outcome(1, ok, error), singleUse, 'error'],
-    [outcome(0, refused, refused), singleUse, undefined],
+    [outcome(0, refused, refused), singleUse, 'reply'],
+    [outcome(0, refused, conflict), singleUse, undefined],
+    [outcome(1, refused, ok), singleUse, undefined],
     [outcome(1, ok, ok), repeatable, 'state'],
-    [outcome(1, refused, ok), repeatable, undefined],
+    [outcome(1, refused, ok), repeatable, 'reply'],
+    [outcome(1, conflict, ok), repeatable, undefined],
+    [outcome(1, { ...refused, status: 200 }, ok), repeatable, undefined],
     [outcome(2, ok, { ...ok, status: 302 }), repeatable, 'reply'],
     [outcome(2, refused, ok), repeatable, 'reply'],
     [outcome(2, ok, { ...ok, body: 7 }), repeatable, 'reply'],

@@ -3,6 +3,7 @@
  * concurrent requests do must equal what they do in some order.
  */
 
+import type { Reply } from '../../application/http/http-messages.ts';
 import { imbalancesOf } from './balances.ts';
 import { differencesOf } from './differences.ts';
 import { type DataRules, matcherOf } from './generated-values.ts';
@@ -57,9 +58,32 @@ const hasSameSuccesses = (actual: Outcome, serial: Outcome): boolean =>
     (reply, index) => reply?.kind === 'error' || (reply?.kind === 'ok') === (serial.replies[index]?.kind === 'ok'),
   );
 
+/** A timeout, a conflict, a failed precondition, a lock, a request that came too early, and a rate limit. */
+export const retryStatuses: readonly number[] = [408, 409, 412, 423, 425, 429];
+
+/** The status of a refusal in a body, as in GraphQL, does not say whether the client should retry. */
+const mayAskForRetry = ({ status = 0 }: Reply): boolean => status < 400 || retryStatuses.includes(status);
+
+/** Returns the serial outcomes that leave out none of a run's requests. */
+const completeOf = (actual: Outcome, serial: readonly Outcome[]): readonly Outcome[] =>
+  serial.filter(({ replies }) => actual.replies.every((reply, index) => reply === null || replies[index] !== null));
+
+/** Whether no serial order of all requests refuses those that a run has refused, apart from the `excused` ones. */
+function hasNewRefusal(actual: Outcome, serial: readonly Outcome[], isExcused: (reply: Reply) => boolean): boolean {
+  const refusesToo = ({ replies }: Outcome): boolean =>
+    actual.replies.every((reply, i) => reply?.kind !== 'refused' || isExcused(reply) || replies[i]?.kind !== 'ok');
+  return !hasError(actual) && !completeOf(actual, serial).some(refusesToo);
+}
+
+/** Returns the indexes of the requests that only the race has refused, and that may be asked to retry. */
+export const retryRequestsIn = (actual: Outcome, serial: readonly Outcome[]): readonly number[] =>
+  hasNewRefusal(actual, serial, () => false)
+    ? actual.replies.flatMap((reply, index) => (reply?.kind === 'refused' && mayAskForRetry(reply) ? index : []))
+    : [];
+
 /**
  * Checks concurrent requests. A request that failed may have had no effect, so `serial` may include outcomes that leave
- * requests out. It must have at least one that does not.
+ * requests out. It must have at least one that does not. A refusal that none of those has is still a difference in the replies.
  */
 export function checkConcurrent(actual: Outcome, serial: readonly Outcome[], rules: DataRules): Anomaly | undefined {
   const nothing: Outcome = { context: actual.context, replies: actual.replies.map(() => null), changes: [] };
@@ -89,6 +113,8 @@ export function checkConcurrent(actual: Outcome, serial: readonly Outcome[], rul
     return mostSimilar('reply', sameReplies.length > 0 ? sameReplies : sameData);
   }
   if (hasError(actual)) return serial.some(hasError) ? undefined : mostSimilar('error', sameSuccesses);
+  if (hasNewRefusal(actual, serial, mayAskForRetry))
+    return { kind: 'reply', nearest: completeOf(actual, serial)[0]!, differences: [] };
 
   const bodies = sameSuccesses.map(({ nearest }) => {
     const differences = differencesOf(withReplies(actual), withReplies(nearest), rules);

@@ -90,7 +90,7 @@ export const differencesOf = withRecentResults(compare);
 
 function compare(actualRun: Effects, serialRun: Effects, rules: DataRules): readonly TableDifference[] {
   const [found = [], serial = []] = factsOf([actualRun, serialRun], rules);
-  const [actual, expected] = withoutExpired(found, serial, briefTablesOf([actualRun, serialRun]));
+  const [actual, expected] = withoutExpired(found, serial, briefTablesOf([actualRun, serialRun]), rules.keptKeys);
   const mismatch = mismatchOf(actual, expected);
   if (mismatch === undefined) return [];
   const byTable = (facts: readonly Fact[], colours: Colours) =>

@@ -18,15 +18,18 @@ const originOf = ({ change, before }: Fact): string => change.table + shapeOfRow
 /** The key of an item may contain generated values, which differ between the runs. */
 const keyOf = ({ change, after }: Fact): unknown => (change.isItem ? after?.get('key')?.text : change.after?.key);
 
-/** A key that expires may be missing as a whole, like an entry of a cache. It may not be stale, or lack some of its items. */
+/** A key that expires may be missing as a whole, unless its table is in `keptKeys`. It may not be stale, or lack some of its items. */
 export function withoutExpired(
   actual: readonly Fact[],
   serial: readonly Fact[],
   briefTables: ReadonlySet<string>,
+  keptKeys: readonly string[],
 ): readonly [readonly Fact[], readonly Fact[]] {
   const lasts = ({ change }: Fact): boolean => !change.expires || !briefTables.has(change.table);
   const onlyIn = (some: readonly Fact[], others: readonly Fact[]): readonly Fact[] =>
-    without(some, others, ({ text }) => text).filter(({ change }) => change.expires);
+    without(some, others, ({ text }) => text).filter(
+      ({ change }) => change.expires && !keptKeys.includes(change.table),
+    );
   const evicted = onlyIn(actual, serial).filter(({ after, change }) => after === undefined && !change.isItem);
   const evictedRows = new Set(evicted.map(originOf));
   const presentKeys = new Set(actual.filter(({ change }) => change.expires && change.after).map(keyOf));

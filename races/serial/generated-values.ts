@@ -21,6 +21,8 @@ export interface DataRules {
   /** The paths of the arrays whose order has varied. */
   readonly unordered: ReadonlySet<string>;
   readonly balances: readonly Balance[];
+  /** The tables whose keys may not be missing before they expire, because they are not a cache. */
+  readonly keptKeys: readonly string[];
 }
 
 /** Without evidence, everything is compared exactly. */
@@ -33,6 +35,7 @@ export const exactRules: DataRules = {
   generated: new Map(),
   unordered: new Set(),
   balances: [],
+  keptKeys: [],
 };
 
 /** Returns the same object if there are no places, because comparisons are cached by the identity of their rules. */

@@ -13,7 +13,7 @@ export interface Change {
   readonly key?: string;
   readonly before?: Row;
   readonly after?: Row;
-  /** Set if the row expires. Like an entry of a cache, it may then be missing at any time. */
+  /** Set if the row expires. If it is an entry of a cache, it may then be missing at any time. */
   readonly expires?: true;
   /** Set if such a row is one item of a key that still exists. It cannot have expired by itself. */
   readonly isItem?: true;

@@ -38,7 +38,8 @@ export class Database {
   }
 
   insert(table: string, after: Row, sent?: Change['sent']): void {
-    this.#inserted.push({ table, after, ...(sent && { sent }) });
+    const lifetimeMs = this.#lifetimesMs[table];
+    this.#inserted.push({ table, after, ...(sent && { sent }), ...(lifetimeMs && { expires: true, lifetimeMs }) });
   }
 
   count(table: string): number {

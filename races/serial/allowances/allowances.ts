@@ -8,10 +8,12 @@
 
 import { backgroundRowsOf } from '../background-rows.ts';
 import { balancesOf } from '../balances.ts';
+import { retryRequestsIn, retryStatuses } from '../compare.ts';
 import { briefTablesOf } from '../expiry.ts';
 import { ignoring } from '../generated-values.ts';
 import { withLearnedValues } from '../learning.ts';
 import { attemptCountersOf, countersBesideWork, countersOfBoth } from './attempt-counters.ts';
+import { keptKeysOf, withAllKeysKept } from './caches.ts';
 import { columnsNamingNodes, leaseCountersOf } from './claims.ts';
 import { withHiddenRefusals } from './hidden-refusals.ts';
 import { hasSkippedRun, laterDatesIn, mayRunOnEachNode, showsAllTasks } from './job-runs.ts';
@@ -82,13 +84,20 @@ export const allowances = {
     rule: placesOfRestart,
   },
   expiringKeys: {
-    difference: 'A Redis key that expires',
-    evidence: {
-      observed:
-        'Such a key may always be missing, but not stale. It is left out if it can expire during the requests, or within 65 s of a crash.',
-    },
+    difference: 'A Redis key that expires soon',
+    evidence: { observed: 'It can expire during the requests, or within 65 s of a crash.' },
     gaps: ['short-lived-keys'],
     rule: briefTablesOf,
+  },
+  cachedKeys: {
+    difference: 'A missing entry of a cache',
+    evidence: {
+      observed:
+        'The Redis key expires, and a request refills it after a miss, its value only repeats rows that are written with it, or no request of the test stores it. A stale entry, and the loss of any other key, are still findings.',
+    },
+    gaps: ['missing-keys'],
+    recognize: keptKeysOf,
+    rule: withAllKeysKept,
   },
   countedAttempts: {
     difference: 'The count of a refused or interrupted request',
@@ -131,6 +140,16 @@ export const allowances = {
     },
     gaps: [],
     rule: withHiddenRefusals,
+  },
+  retryRequests: {
+    difference: 'A refusal that no serial order gives',
+    evidence: {
+      library: `The request has no effect, and its status asks for a retry (${retryStatuses.join(', ')}). Any other status from 400 to 499 is a \`reply\` finding.`,
+      declared:
+        "Only its body reports the refusal, by the target's `isRefusal` or in GraphQL, so it may ask for a retry too.",
+    },
+    gaps: ['retry-requested'],
+    rule: retryRequestsIn,
   },
   queueData: {
     difference: "A queue's own tables and keys",
