@@ -24,7 +24,8 @@ let count = 0;
 function fileOf(kind, lines, nodes = 2) {
   const path = join(folder, `${count++}.yaml`);
   const start = `node ${testing}/server.cjs ${kind === 'command' ? 'line' : kind}`;
-  const flaws = 'env: { FLAW: "{flaw}" }\noptions: { flaw: [none, forgetful, separate, silent-followers, reworded] }';
+  const flaws =
+    'env: { FLAW: "{flaw}" }\noptions: { flaw: [none, forgetful, separate, silent-followers, reworded, wrong-port] }';
   writeFileSync(path, `start: ${start}\nclient: ${kind} 5001\n${lines}\nnodes: ${nodes}\n${flaws}\n`);
   return path;
 }
@@ -49,6 +50,13 @@ test.for([
   const faulty = await resultsOf(config, 'forgetful');
   expect(faulty.checkers.durable.lostCount).toBeGreaterThan(0);
   expect(faulty.checkers.recovery.valid).toBe(true);
+});
+
+test('a follower that never reaches its leader prevents a pass', async () => {
+  expect(await resultsOf(fileOf('line', words), 'wrong-port')).toMatchObject({
+    valid: 'unknown',
+    gaps: [{ code: 'isolated-node', subjects: ['n2'], example: expect.stringContaining('the leader is n1') }],
+  });
 });
 
 test('a success with new words after a fault is not a failed recovery', async () => {

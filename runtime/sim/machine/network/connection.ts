@@ -215,6 +215,7 @@ export class ConnectionEnd {
     const bytes = this.#login?.isDone === false ? this.#login.fromClient(plain) : plain;
     if (!this.#sentLast) this.#applyConnectionFaults();
     this.#showToLogin(bytes);
+    this.#traffic.noteContact(this.owner.machine, this.remoteMachine);
     const logRow = this.#traffic.sent(this, this.remoteMachine, bytes, this.#isCaller ? this.remote.port : undefined);
     this.#gated?.fromServer(bytes, this.owner.now);
     const { random } = this.#outbound;

@@ -86,6 +86,7 @@ export class DatagramSocket {
         .stateOf(socketsOf)
         .receivers(to, address, port)
         .filter((each) => each.#acceptsFrom(from));
+      if (receivers.length > 0) world.stateOf(trafficOf).noteContact(machine, to);
       if (isMulticast(address) || isBroadcast(address)) {
         const members = receivers.filter(({ groups }) => !isMulticast(address) || groups.has(address));
         for (const each of members) each.#receive(Buffer.from(bytes), from, row);

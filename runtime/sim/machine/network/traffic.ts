@@ -55,7 +55,6 @@ export class Traffic {
     this.onSent?.(sender.owner, to, port);
     const clients = this.#world.harness.machine;
     const isBetweenNodes = from !== clients && to !== clients;
-    (isBetweenNodes ? this.#withPeers : this.#withClients).add(from.id).add(to.id);
     if (isBetweenNodes) {
       this.#messages++;
       this.#bytes += bytes.length;
@@ -65,6 +64,13 @@ export class Traffic {
     const op = this.#ops.get(from === clients ? sender : (sender.peer as Speaker));
     if (!isBetweenNodes && op === undefined) return -1;
     return this.#log.sent(from.id, to.id, sender.isEncrypted ? 'TLS' : labelOf(bytes), op);
+  }
+
+  /** Notes that data has gone to a socket of another machine. A datagram for a closed port does not count. */
+  noteContact(from: Machine, to: Machine): void {
+    if (from === to) return;
+    const clients = this.#world.harness.machine;
+    (from === clients || to === clients ? this.#withClients : this.#withPeers).add(from.id).add(to.id);
   }
 
   arrived(row: number): void {

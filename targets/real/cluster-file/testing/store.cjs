@@ -1,4 +1,5 @@
 // A store whose first node serves all requests, while the others refuse them. The variable FLAW selects a bug.
+const dgram = require('node:dgram');
 const fs = require('node:fs');
 
 const { FLAW, HOSTNAME } = process.env;
@@ -20,6 +21,12 @@ function apply(verb, key, value, expected) {
 for (const line of fs.readFileSync(log, 'utf8').match(/.+/g) ?? []) apply(...JSON.parse(line));
 const hasRestarted = values.size > 0;
 console.log(`${HOSTNAME} has started`);
+
+const heartbeats = dgram
+  .createSocket('udp4')
+  .on('error', () => {})
+  .bind(7000);
+if (HOSTNAME !== 'n1') setInterval(() => heartbeats.send('alive', FLAW === 'wrong-port' ? 7001 : 7000, 'n1'), 400);
 
 /** Returns the result of a command, or throws. */
 module.exports = (...command) => {
