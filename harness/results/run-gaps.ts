@@ -24,12 +24,13 @@ import type { SkippedCheck } from './skipped-checks.ts';
 /** The rules under which a run sets evidence aside. Each reason is a clause, and each remedy a sentence. */
 export const runGapKinds = {
   'unexpected-read': {
-    reason: 'a read succeeded with a reply that ftest does not know, and was counted as failed',
+    reason: 'a read got a reply that is neither an error nor a known answer, and was counted as failed',
     remedy: 'If such a reply is a refusal, add "refusal: TEXT" to the cluster file, with text that only refusals have.',
   },
   'unexpected-change': {
-    reason: 'a change succeeded with a reply that ftest does not know as an acknowledgment, so its outcome is unknown',
-    remedy: 'If such a reply to a write promises that it is stored, add "ok: TEXT" to the cluster file.',
+    reason: 'a change got a reply that is neither an error nor a known acknowledgment, so its outcome is unknown',
+    remedy:
+      'If that reply promises that a write is stored, add "ok: TEXT" to the cluster file. If it is a refusal, add "refusal: TEXT".',
   },
   'refused-final-read': {
     reason:

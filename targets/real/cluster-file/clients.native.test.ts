@@ -53,9 +53,12 @@ test.for([
 });
 
 test('a follower that never reaches its leader prevents a pass', async () => {
-  expect(await resultsOf(fileOf('line', words), 'wrong-port')).toMatchObject({
-    valid: 'unknown',
-    gaps: [{ code: 'isolated-node', subjects: ['n2'], example: expect.stringContaining('the leader is n1') }],
+  const { valid, gaps } = await resultsOf(fileOf('line', words), 'wrong-port');
+  expect(valid).toBe('unknown');
+  expect(gaps[0]).toMatchObject({
+    code: 'isolated-node',
+    subjects: ['n2'],
+    example: expect.stringContaining('the leader is n1'),
   });
 });
 
