@@ -29,10 +29,12 @@ import {
   type JobReport,
   type RunError,
 } from './runs/job.ts';
-import { addLeftOut, type LeftOut } from './runs/left-out.ts';
 import { addReports, initialProgress, type Progress } from './runs/progress.ts';
 import { Scheduler, type Turn } from './scheduler/scheduler.ts';
 import type { StrategySummary } from './scheduler/strategy.ts';
+import type { ControlSetting } from './self-checks/control.ts';
+import type { SelfCheckGap } from './self-checks/self-check.ts';
+import { SelfChecks } from './self-checks/self-checks.ts';
 import type { RealSpace } from './space/real-settings.ts';
 import type { SearchSpace } from './space/settings.ts';
 import { usableAimsOf } from './space/site-aims.ts';
@@ -69,10 +71,9 @@ export class Exploration {
   /** The first error without a fault of each kind. */
   readonly errors: RunError[] = [];
   readonly unmodelled = new UnmodelledFeatures();
-  readonly gaps = new GapTally<SearchGap>();
   readonly scenarios = new ScenarioTally();
   readonly repetitions: Repetitions;
-  leftOut: LeftOut | undefined;
+  readonly selfChecks: SelfChecks;
   readonly #earlier: SavedSearch | undefined;
   readonly #corpus = new Corpus();
   readonly #findings: Findings;
@@ -82,6 +83,7 @@ export class Exploration {
   readonly #scheduler: Scheduler;
   readonly #jobsPerRound: number;
   readonly #coveragePoints: Set<string>;
+  readonly #gaps = new GapTally<SearchGap>();
   readonly #lines = new CoveredLines();
   readonly #planned = { jobs: 0, runs: 0, isolatedRuns: 0, jobsOfRound: 0 };
   /** The turns of the latest plan, in the order of its jobs. */
@@ -91,8 +93,15 @@ export class Exploration {
   /**
    * @param breadth multiplies the number of runs per round, to keep the workers of several machines busy
    * @param earlier the search to continue, whose objects this one takes over
+   * @param control the setting of the control run, if the search needs one
    */
-  constructor(space: SearchSpace | RealSpace, seed: number, breadth = 1, earlier?: SavedSearch) {
+  constructor(
+    space: SearchSpace | RealSpace,
+    seed: number,
+    breadth = 1,
+    earlier?: SavedSearch,
+    control?: ControlSetting,
+  ) {
     const mayAimFaults = !('test' in space) && usableAimsOf(space).length > 0;
     this.#findings = new Findings(mayAimFaults);
     this.#sharedFindings = new Findings(mayAimFaults);
@@ -102,6 +111,7 @@ export class Exploration {
     this.#coveragePoints = new Set('coveragePoints' in space ? space.coveragePoints : []);
     this.#progress = 'test' in space ? { ...initialProgress, realTime: true } : initialProgress;
     this.#earlier = earlier;
+    this.selfChecks = new SelfChecks(this.#programs?.context, control);
     this.repetitions = new Repetitions(earlier?.failedRuns ?? [], 'test' in space ? space.test.spec : space.base);
     if (earlier !== undefined) this.#corpus.restoreSettings(earlier);
     if (!this.repetitions.areDue) this.#restoreCoverage();
@@ -137,11 +147,13 @@ export class Exploration {
     };
   }
 
-  /** Returns the next jobs: an earlier search's failed runs, a single run that must precede all others, or else the rest of a round. */
+  /** Returns the next jobs: an earlier search's failed runs, a single run that must precede all others, self-checks, or else the rest of a round. */
   plan(): readonly Job[] {
     if (this.repetitions.areDue) return this.repetitions.jobs;
     const planned = this.#planned;
     const opening = this.#portfolio.opening?.(planned.jobs);
+    const checks = opening === undefined ? this.selfChecks.plan() : [];
+    if (checks.length > 0) return checks;
     const count = opening === undefined ? this.#jobsPerRound - planned.jobsOfRound : 1;
     const runs = Array.from({ length: count }, () => {
       const turn = opening ? this.#scheduler.grant(opening.strategy, opening.candidate) : this.#scheduler.next();
@@ -179,6 +191,10 @@ export class Exploration {
       this.#recordRepetitions(jobs, reports);
       return;
     }
+    if (this.selfChecks.areInFlight) {
+      this.#recordSelfChecks(jobs, reports);
+      return;
+    }
     for (const [index, report] of reports.entries()) {
       if (report !== undefined) this.#record(this.#turns[index]!, jobs[index]!, report);
     }
@@ -190,6 +206,13 @@ export class Exploration {
       if (report !== undefined) this.#recordVerdicts(jobs[index]!, report);
     this.repetitions.record(reports);
     this.#restoreCoverage();
+  }
+
+  /** No strategy learns from them, but their violations are findings. */
+  #recordSelfChecks(jobs: readonly Job[], reports: readonly (JobReport | undefined)[]): void {
+    for (const [index, report] of reports.entries())
+      if (report !== undefined) this.#recordVerdicts(jobs[index]!, report, undefined, true);
+    this.selfChecks.record(jobs, reports);
   }
 
   #record(turn: Turn, job: Job, report: JobReport): void {
@@ -211,14 +234,22 @@ export class Exploration {
     for (const coveragePoint of report.missedCoveragePoints) this.#coveragePoints.add(coveragePoint);
     for (const inconclusiveRun of report.inconclusiveRuns) addInconclusiveRun(this.inconclusiveRuns, inconclusiveRun);
     for (const error of report.errors ?? []) addRunError(this.errors, error);
-    this.gaps.add(...(report.gaps ?? []));
+    this.#gaps.add(...(report.gaps ?? []));
     this.unmodelled.add(...(report.unmodelled ?? []));
-    this.leftOut = addLeftOut(this.leftOut, report.leftOut);
   }
 
   /** Undefined unless the nodes are simulated programs. */
   get #programs(): ProgramPortfolio | undefined {
     return this.#portfolio instanceof ProgramPortfolio ? this.#portfolio : undefined;
+  }
+
+  /** The gaps of the self-checks and of all runs. Those that prevent a pass come first, and then those that limit it. */
+  get account(): readonly (SearchGap | SelfCheckGap)[] {
+    const hasFailedOver = this.observations?.failoverMs !== undefined;
+    const own = this.selfChecks.gaps.filter(({ code }) => code !== 'no-failover' || !hasFailedOver);
+    const rankOf = ({ preventsPass, caveat, code }: SearchGap | SelfCheckGap): number =>
+      preventsPass ? 0 : caveat ? 1 : code === 'fault-not-fired' ? 3 : 2;
+    return [...this.#gaps.all, ...own].sort((a, b) => rankOf(a) - rankOf(b));
   }
 
   get runsMin(): number {
@@ -288,6 +319,7 @@ export class Exploration {
 
   /** Returns the progress including the reports that the latest plan has produced so far. */
   progressWith(jobs: readonly Job[], reports: readonly (JobReport | undefined)[]): Progress {
-    return addReports(this.progress, jobs, reports, this.#planned.jobsOfRound === 0 && !this.repetitions.areDue);
+    const endsRound = this.#planned.jobsOfRound === 0 && !this.repetitions.areDue && !this.selfChecks.areInFlight;
+    return addReports(this.progress, jobs, reports, endsRound);
   }
 }

@@ -246,6 +246,7 @@ export const kafkaWorkload: Workload = {
   name: 'kafka',
   summary: 'Sends messages to logs and polls them in order. Checks that none is lost, moved, duplicated, or skipped.',
   service: 'log',
+  lastingOp: 'send',
   keepsToNode: true,
   checksAnyOps: true,
   create: ({ spec }) => kafkaParts(spec),

@@ -115,6 +115,7 @@ export const keyValueWorkload: Workload = {
   name: 'key-value',
   summary: 'Reads and writes shared and new keys. Checks linearizability, and that no write is lost.',
   service: 'register',
+  lastingOp: 'write',
   onRequest: true,
   create: (setting) => partsOf(setting, 50, [durable, linearizable({ model: casRegister() })]),
 };
@@ -123,6 +124,7 @@ export const durableWorkload: Workload = {
   name: 'durable',
   summary: 'Like key-value, but allows stale reads. Checks that no write is lost, and that replicas converge.',
   service: 'register',
+  lastingOp: 'write',
   onRequest: true,
   create: (setting) => partsOf(setting, 10, [durable]),
 };

@@ -30,6 +30,7 @@ export const queueWorkload: Workload = {
   name: 'queue',
   summary: 'Enqueues and dequeues elements. Checks that each comes out exactly once and in order.',
   service: 'queue',
+  lastingOp: 'enqueue',
   checksAnyOps: true,
   create() {
     return {
@@ -48,5 +49,6 @@ export const workQueueWorkload: Workload = {
   name: 'work-queue',
   summary: 'Like queue, but allows redelivery and any order. Checks that no element is lost.',
   service: 'work-queue',
+  lastingOp: 'enqueue',
   create: (setting) => ({ ...queueWorkload.create(setting), checkers: [totalQueue()] }),
 };

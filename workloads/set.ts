@@ -17,6 +17,7 @@ export const setWorkload: Workload = {
   name: 'set',
   summary: 'Adds to a set and reads it at the end. Checks that every acknowledged element is present.',
   service: 'set',
+  lastingOp: 'add',
   create({ spec }) {
     return {
       generator: each(add),

@@ -1,19 +1,21 @@
 /** The result of `explore`, and the conditions under which finding nothing is inconclusive. */
 
-import type { Validity } from '../../checkers/checker.ts';
+import type { Validity, Verdict } from '../../checkers/checker.ts';
 import type { SiteCoverage } from '../../explore/corpus/corpus.ts';
 import type { UnreachedCode } from '../../explore/runs/code-coverage.ts';
 import type { InconclusiveRun } from '../../explore/runs/job.ts';
-import { describeLeftOut } from '../../explore/runs/left-out.ts';
 import type { NearMiss } from '../../explore/runs/near-misses.ts';
 import type { Progress } from '../../explore/runs/progress.ts';
 import type { Violation } from '../../explore/runs/violation.ts';
 import type { StrategySummary } from '../../explore/scheduler/strategy.ts';
+import type { Formation } from '../../explore/self-checks/formation.ts';
+import type { SelfCheckCode } from '../../explore/self-checks/self-check.ts';
 import type { SituationCoverage } from '../../explore/strategies/situations/situation-runs.ts';
 import type { UntriedSituation } from '../../explore/strategies/situations/untried.ts';
 import type { ClusterObservations } from '../../harness/recording/cluster-behaviour.ts';
 import type { ErrorWithoutFault } from '../../harness/results/errors-without-faults.ts';
 import type { FunctionCoverage } from '../../harness/results/function-coverage.ts';
+import { conclude, type EvidenceGap } from '../../harness/results/gaps.ts';
 import type { RunGap } from '../../harness/results/run-gaps.ts';
 import { describeUnmodelled } from '../../harness/results/unmodelled.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
@@ -103,8 +105,12 @@ export interface ExploreResults {
   })[];
   /** The first run that ended in each of up to five errors, instead of a verdict. Absent if there is none. */
   readonly abortedRuns?: readonly AbortedRun[];
-  /** The evidence that the runs have set aside, each with the command of the first such run. Absent if there is none. */
-  readonly gaps?: readonly (RunGap & { readonly reproduce: string })[];
+  /** The evidence that the search has set aside, each with the command of the first run that shows it. Absent if there is none. */
+  readonly gaps?: readonly (EvidenceGap<RunGap['code'] | SelfCheckCode> & { readonly reproduce?: string })[];
+  /** When a simulated cluster first survived the loss of its leader. Absent if it never did, or if that was not tried. */
+  readonly formation?: Formation;
+  /** The checker that noticed the data which the control run lost on purpose. Absent if none did, or if there was no such run. */
+  readonly controlNoticedBy?: string;
   /** The ways in which the runs tested less than they seem to. Absent if there is none. */
   readonly warnings?: readonly string[];
   /** In real time, up to three stored runs of each kind that came close to a violation. Absent if there is none. */
@@ -147,14 +153,12 @@ export function resultsOf(
   const tooShort = `the search completed only ${runs} of the ${runsMin} runs that it needs; give it more time with --for`;
   const { doubts, warnings } = exploration.scenarios;
   const unmodelled = describeUnmodelled(exploration.unmodelled.all);
-  const allWarnings = [
-    ...(test.templateWarnings ?? []),
-    ...warnings,
-    ...unmodelled,
-    ...describeLeftOut(exploration.leftOut),
-  ];
-  const gaps = exploration.gaps.all.map(withCommand);
-  const [reason] = [
+  const allWarnings = [...(test.templateWarnings ?? []), ...warnings, ...unmodelled];
+  const gaps = exploration.account.map(({ spec, ...gap }) =>
+    spec === undefined ? gap : withCommand({ spec, ...gap }),
+  );
+  const { formation, control } = exploration.selfChecks;
+  const [doubt] = [
     ...(signal.aborted ? ['interrupted'] : []),
     ...gaps.flatMap((gap) => (gap.preventsPass ? gap.reason : [])),
     ...doubts,
@@ -170,8 +174,14 @@ export function resultsOf(
     ...(options.strict && warnings.length > 0 ? ['--strict allows no warning about a scenario'] : []),
     ...(options.strict && unmodelled.length > 0 ? ['--strict allows no unmodelled feature'] : []),
   ];
+  const checks: Readonly<Record<string, Verdict>> = {
+    findings: { valid: findings.length === 0 },
+    search: doubt === undefined ? { valid: true } : { valid: 'unknown', reason: doubt },
+  };
+  const { valid, headline } = conclude(checks, gaps);
   return {
-    ...(findings.length > 0 ? { valid: false } : reason === undefined ? { valid: true } : { valid: 'unknown', reason }),
+    valid,
+    ...(valid === 'unknown' && { reason: headline }),
     target: spec.target,
     seed: spec.seed,
     runs,
@@ -187,6 +197,8 @@ export function resultsOf(
     doubts: exploration.inconclusiveRuns.map(withLimitation),
     ...(exploration.errors.length > 0 && { errorsWithoutFaults: exploration.errors.map(withCommand) }),
     ...(gaps.length > 0 && { gaps }),
+    ...(formation?.result && { formation: formation.result }),
+    ...(control?.noticedBy && { controlNoticedBy: control.noticedBy }),
     ...(allWarnings.length > 0 && { warnings: allWarnings }),
     findings,
     interrupted: signal.aborted,

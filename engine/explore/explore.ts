@@ -30,7 +30,7 @@ import { Search } from './search.ts';
 import { SearchRecord } from './search-record.ts';
 import { storedCommandOf } from './shrink-finding.ts';
 import { simulatedMode } from './simulated-mode.ts';
-import { describeSkipped, skippedWorkloads } from './workload-checks.ts';
+import { controlSettingOf, describeSkipped, skippedWorkloads } from './workload-checks.ts';
 
 /** The options of `ftest explore`. The search chooses the load and the faults at random, except for those given here. */
 export interface ExploreOptions<State, Config, B extends Body, D extends Description>
@@ -110,7 +110,8 @@ async function searchAndShrink(
       ...(continuation && spec.simulator && { feedback: continuation.inputs }),
       ...(mayAllowStaleReads && { weakerGuarantee: weakerGuaranteeOf(test.system) }),
     };
-    const exploration = new Exploration(space, spec.seed, breadth, continuation?.earlier);
+    const control = await controlSettingOf(prepared, skippedNames);
+    const exploration = new Exploration(space, spec.seed, breadth, continuation?.earlier, control);
     const functions = new ReachedFunctions(prepared);
     const search = new Search(exploration, functions.measuring(searchers), policy, options, session);
     const emitSnapshot = (): unknown => session.emit({ type: 'search', snapshot: search.snapshot() });

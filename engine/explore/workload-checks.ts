@@ -4,6 +4,7 @@
  */
 
 import type { JobReport } from '../../explore/runs/job.ts';
+import type { ControlSetting } from '../../explore/self-checks/control.ts';
 import { withoutUnusedOptions } from '../../explore/space/settings.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { orList } from '../../harness/diagnostics/did-you-mean.ts';
@@ -127,3 +128,18 @@ function problemOf({ errors = [], unservedOps = [], findings, inconclusiveRuns }
 
 export const describeSkipped = ({ workload, reason, reproduce }: SkippedWorkload): string =>
   `skipping the workload ${workload}, because ${reason}${reproduce === undefined ? '' : `\n  ${asTyped(reproduce)}`}`;
+
+/** Returns undefined unless the target is a server. */
+export async function controlSettingOf(
+  { spec, registry, given, test: { system } }: PreparedTest<'explore'>,
+  skipped: readonly string[],
+): Promise<ControlSetting | undefined> {
+  if (system.kind !== 'server') return undefined;
+  const runtime = await registry.runtimes.get(spec.runtime)!();
+  const searched = [...registry.workloads.values()]
+    .filter((each) => system.services.includes(each.service) && isSearched(each, system, spec))
+    .map(({ name }) => name);
+  const isFixed = given.workload !== undefined || specOptions(spec).client !== undefined;
+  const workloads = isFixed ? [spec.workload] : searched.filter((name) => !skipped.includes(name));
+  return { base: spec, workloads, registry, refusal: runtime.refuses('ignored-fsync', system) };
+}

@@ -411,6 +411,13 @@ const rows = {
     commands: ['test', 'bin'],
     misuse: needsSimulatedPrograms,
   },
+  formationMs: {
+    flags: '--formation <s>',
+    group: 'Target',
+    help: 'the time to wait between the set-up of servers and the load, for a cluster that cannot fail over at once',
+    commands: ['test'],
+    misuse: (_, system) => (system?.kind === 'server' ? undefined : 'needs a target with servers'),
+  },
   coldStart: {
     flags: '--cold-start',
     group: 'Target',

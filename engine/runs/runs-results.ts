@@ -6,7 +6,7 @@ import { type Activity, addActivity } from '../../harness/results/activity.ts';
 import { warningsOfErrors } from '../../harness/results/errors-without-faults.ts';
 import { GapTally } from '../../harness/results/gaps.ts';
 import type { FailedRun, ListedRun, Results, RunsResults, SeedRange } from '../../harness/results/results.ts';
-import type { RunGap } from '../../harness/results/run-gaps.ts';
+import { type RunGap, warningsOfGaps } from '../../harness/results/run-gaps.ts';
 import { describeUnreached } from '../../harness/results/tested.ts';
 import { describeUnmodelled, UnmodelledFeatures } from '../../harness/results/unmodelled.ts';
 import { scenarioVerdictOf } from '../../harness/scenarios/scenario-result.ts';
@@ -47,7 +47,7 @@ export class RunsSum {
   add(results: Results): void {
     const { valid, seed, expected, reproduce, tested, errorsWithoutFaults = [] } = results;
     const errors = warningsOfErrors(errorsWithoutFaults);
-    const listedSeparately = [...errors, ...describeUnmodelled(results.unmodelled)];
+    const listedSeparately = [...errors, ...describeUnmodelled(results.unmodelled), ...warningsOfGaps(results.gaps)];
     const warnings = results.warnings?.filter((warning) => !listedSeparately.includes(warning)) ?? [];
     this.#gaps.add(...(results.gaps ?? []));
     this.#unmodelled.add(...(results.unmodelled ?? []));

@@ -18,7 +18,7 @@ import { asViolation, failingOnError, isSuspect } from '../../harness/results/sc
 import { type UnmodelledFeature, UnmodelledFeatures } from '../../harness/results/unmodelled.ts';
 import type { Journal, LineCoverage } from '../../harness/run/interfaces.ts';
 import { undigested } from '../../harness/run/memory-journal.ts';
-import type { Registry } from '../../harness/run/resolved-test.ts';
+import { type Registry, resolveTest } from '../../harness/run/resolved-test.ts';
 import { startUpChecker } from '../../harness/run/start-up.ts';
 import { type PackedError, packError } from '../../harness/run/worker-pool.ts';
 import { type ScenarioVerdict, scenarioVerdictOf } from '../../harness/scenarios/scenario-result.ts';
@@ -26,15 +26,16 @@ import type { TestSpec } from '../../harness/spec/spec.ts';
 import { displayText } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { CoveredLines } from './code-coverage.ts';
+import { type ControlOutcome, runControl } from './control-run.ts';
 import { CoverageFeatures, Overlaps } from './coverage-features.ts';
 import { firstDifference, repeatOneIn, transcriptDifference } from './determinism.ts';
 import { addToFaultLog, emptyFaultLog, type FaultLog } from './fault-log.ts';
-import { addLeftOut, type LeftOut, leftOutOf } from './left-out.ts';
 import { type RecordedNearMiss, recoveryMsOf } from './near-misses.ts';
 import type { Progress } from './progress.ts';
 import { QuickRuns } from './quick-runs.ts';
 import type { Recording } from './real-job.ts';
 import { ServiceDelay } from './service-delay.ts';
+import { type Takeover, TakeoverTimer } from './takeover.ts';
 import { allViolationsOf, invariantViolationOf, isSameViolation, type Violation, violationOf } from './violation.ts';
 
 export interface Job {
@@ -63,6 +64,10 @@ export interface Job {
   readonly functions?: FunctionRequest;
   /** Set if the search has lowered the op timeout. A failure that depends on speed must recur with this one. */
   readonly unscaledOpTimeoutMs?: number;
+  /** Whether the report has the `takeover` after the run's first fault. */
+  readonly timesTakeover?: boolean;
+  /** Present if the run is a control, which loses the effects of this op on purpose. Its report has only the `control`. */
+  readonly controlledOp?: string;
 }
 
 export interface Finding {
@@ -146,7 +151,8 @@ export interface JobReport extends Counts, Partial<FaultLog>, Pick<Progress, 'fa
   readonly latencyMs?: number;
   readonly unmodelled?: readonly UnmodelledFeature[];
   readonly gaps?: readonly SearchGap[];
-  readonly leftOut?: LeftOut;
+  readonly control?: ControlOutcome;
+  readonly takeover?: Takeover | undefined;
   /** Present in real time, and together with `behaviour`. */
   readonly recoveryMs?: number | undefined;
   /** These two are present only in real time. */
@@ -187,7 +193,8 @@ const extensionsMax = 3;
  * quick runs.
  */
 export async function runJob(job: Job, perform: Perform, registry: Registry): Promise<JobReport> {
-  const { spec, runs, before, wanted, coveredPackages, situation } = job;
+  const { spec, runs, before, wanted, coveredPackages, situation, controlledOp } = job;
+  if (controlledOp !== undefined) return reportOfControl(await runControl(spec, controlledOp, perform));
   const tally = new Tally();
   const isShort = spec.nemesis.includes('any-order') && wanted === undefined;
   const quickRuns = isShort ? new QuickRuns(spec, registry) : undefined;
@@ -218,11 +225,13 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     reached: (all) => executables.push(...all),
   };
   let serviceDelay: ServiceDelay | undefined;
+  const takeover = job.timesTakeover ? new TakeoverTimer(resolveTest(spec, registry).service) : undefined;
   const withCoverage: Perform = (each, journal) => {
     serviceDelay = new ServiceDelay();
     faultLog = emptyFaultLog();
     const record = (op: Op): void => {
       serviceDelay?.record(op);
+      takeover?.record(op);
       if (job.recordsSites) addToFaultLog(faultLog, op);
       journal.record(op);
     };
@@ -283,6 +292,7 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     ...(sites && { sites, ...faultLog, opNames: tally.opNames }),
     ...(behaviour && { behaviour, recoveryMs }),
     ...(serviceDelay && { serviceDelayMs: serviceDelay.ms(sums.unknown > 0), latencyMs: serviceDelay.latencyMs }),
+    ...(takeover && { takeover: takeover.result }),
     ...(inputs && { inputs }),
     ...(census && { census }),
     ...(executables.length > 0 && { executables }),
@@ -291,6 +301,13 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     findings: [...findings.values()].map((finding) => ({ ...finding, ...(situation && { situation }) })),
   };
 }
+
+export const reportOfControl = (control: ControlOutcome): JobReport => ({
+  runs: 0,
+  ...new Tally().sums(),
+  control,
+  findings: [],
+});
 
 /** Returns the finding that a run becomes if its scenario passes in another run. */
 export function suspectOf(spec: TestSpec, results: Results, record?: () => Recording): Finding | undefined {
@@ -355,7 +372,6 @@ export class Tally {
   readonly #counts = { simulatedMs: 0, unknown: 0, limits: 0, validWhole: 0 };
   #scenario: ScenarioVerdict | undefined;
   #activity: Activity | undefined;
-  #leftOut: LeftOut | undefined;
   #abort: Abort | undefined;
   #unservedOps: readonly string[] = [];
   readonly #inconclusiveRuns: InconclusiveRun[] = [];
@@ -379,7 +395,6 @@ export class Tally {
     this.opNames = Object.keys(byF);
     this.cost = results.cost;
     this.#activity = addActivity(this.#activity, results.activity);
-    this.#leftOut = addLeftOut(this.#leftOut, leftOutOf(results));
     this.#scenario = scenarioVerdictOf(results);
     if (valid === true) this.#counts.validWhole++;
     if (valid === true || (valid === false && expected !== 'limit')) return;
@@ -433,7 +448,6 @@ export class Tally {
       ...(this.cost && { cost: this.cost }),
       ...(this.#abort && { abort: this.#abort }),
       ...(this.#activity && { activity: this.#activity }),
-      ...(this.#leftOut && { leftOut: this.#leftOut }),
       faults: this.#faults,
       missedCoveragePoints: [...this.#missedCoveragePoints],
       lines: this.lines.coverage,

@@ -17,6 +17,7 @@ import type { TestSpec } from '../../harness/spec/spec.ts';
 import { plural } from '../../history/display.ts';
 import { encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
+import { runControl } from './control-run.ts';
 import { Overlaps, phrasePrefix } from './coverage-features.ts';
 import { failoverMsOf } from './failover-time.ts';
 import {
@@ -25,6 +26,7 @@ import {
   inOneLine,
   type Job,
   type JobReport,
+  reportOfControl,
   runErrorChecker,
   suspectOf,
   Tally,
@@ -61,7 +63,10 @@ export function realViolationOf(results: Results, includeLimitations: boolean): 
  * a saturated machine, or with a lowered op timeout, only if the same faults cause a violation again. An error makes the run
  * inconclusive. With `wanted`, one that comes from the test's definition is thrown.
  */
-export async function runRealJob({ spec, wanted, unscaledOpTimeoutMs }: Job, perform: Perform): Promise<JobReport> {
+export async function runRealJob(job: Job, perform: Perform): Promise<JobReport> {
+  const { spec, wanted, unscaledOpTimeoutMs, controlledOp } = job;
+  if (controlledOp !== undefined)
+    return reportOfControl(await runControl(spec, controlledOp, async (...run) => (await perform(...run)).results));
   const tally = new Tally();
   const run = await attempt(spec, perform, wanted !== undefined);
   if ('inconclusiveRuns' in run) return run;

@@ -35,7 +35,8 @@ const internalCheckers = new Set(['invariants', 'recovery', 'availability', 'nod
 /** These checkers are not internal, but say nothing about the data either. */
 const otherCheckers = new Set(['thresholds', 'determinism', 'holds', errorsChecker, startUpChecker]);
 
-const isAboutReplies = (checker: string): boolean => !internalCheckers.has(checker) && !otherCheckers.has(checker);
+export const isAboutReplies = (checker: string): boolean =>
+  !internalCheckers.has(checker) && !otherCheckers.has(checker);
 
 /** Ranks lost data lowest, then wrong data, then diverged replicas, then whatever else clients can observe. */
 export function rankOf({ checker, isVisible, effect }: Violation): number {

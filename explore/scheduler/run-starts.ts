@@ -1,5 +1,6 @@
 /** Decides how the runs of simulated programs start: from which checkpoint, after which warm-up, and at which pace. */
 
+import { withOptions } from '../../harness/options/spec-options.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { Random } from '../../harness/support/random.ts';
 import type { Corpus } from '../corpus/corpus.ts';
@@ -12,7 +13,12 @@ import { SharedBoots } from './shared-boots.ts';
 import { withCommonSize } from './trimming.ts';
 import { WarmUp } from './warm-up.ts';
 
+/** Some runs inject their faults while the cluster is still forming. */
+const unformedOneIn = 8;
+
 export class RunStarts {
+  /** The time after its set-up until the cluster can fail over. */
+  formationMs = 0;
   readonly boots: SharedBoots;
   readonly pace: ClusterPace;
   /** Absent unless the time limit of a scenario may be raised. */
@@ -21,6 +27,7 @@ export class RunStarts {
   readonly #corpus: Corpus;
   readonly #random: Random;
   readonly #warmUp = new WarmUp();
+  #presetRuns = 0;
 
   constructor(space: SearchSpace, corpus: Corpus, random: Random) {
     this.boots = new SharedBoots(space);
@@ -41,12 +48,19 @@ export class RunStarts {
     const paced = this.#paced(spec);
     const sized = boots.isFirstSharedRunDue ? withCommonSize(paced, this.#space) : paced;
     const stretched = this.#warmUp.stretched(sized, this.#space.fixed);
-    return this.#warmUp.appliedTo(boots.withBoot(this.#random, stretched, before, mayBootAlone));
+    const isEarly = mayBootAlone && ++this.#presetRuns % unformedOneIn === 0;
+    return this.afterWaits(boots.withBoot(this.#random, stretched, before, mayBootAlone), isEarly);
   }
 
   /** Gives a run a boot of the caller's choice, with its own target options. */
   withBootSeed(spec: TestSpec, bootSeed: number): TestSpec {
-    return this.#warmUp.appliedTo(this.boots.withBootSeed(spec, bootSeed));
+    return this.afterWaits(this.boots.withBootSeed(spec, bootSeed));
+  }
+
+  /** Lets a run wait until the nodes serve, and unless it is early, until they have formed a cluster. */
+  afterWaits(spec: TestSpec, isEarly = false): TestSpec {
+    const warm = this.#warmUp.appliedTo(spec);
+    return this.formationMs === 0 ? warm : withOptions(warm, { formationMs: isEarly ? undefined : this.formationMs });
   }
 
   /** Notes that a job will be made, and tells it what to record. */

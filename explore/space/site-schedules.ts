@@ -26,9 +26,13 @@ export const isCold = (spec: TestSpec): boolean => specOptions(spec).coldStart =
 
 /** Almost all of the load comes after the last fault, so that the sites before it are those of the start. */
 export const startedCold = (spec: TestSpec): TestSpec =>
-  withBursts(withOptions({ ...withoutSharedBoot(spec), rate: 0.01 }, { coldStart: true, warmUpMs: undefined }), [
-    Math.floor(0.95 * spec.timeLimitMs),
-  ]);
+  withBursts(
+    withOptions(
+      { ...withoutSharedBoot(spec), rate: 0.01 },
+      { coldStart: true, warmUpMs: undefined, formationMs: undefined },
+    ),
+    [Math.floor(0.95 * spec.timeLimitMs)],
+  );
 
 export const canRecur = (spec: TestSpec): boolean =>
   spec.schedule === undefined && spec.timeLimitMs >= recurrences * recurrenceMsMin;

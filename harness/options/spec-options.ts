@@ -55,6 +55,7 @@ export const specOptionTypes = {
   yieldAt: types.codeAddresses,
   startTime: types.instant,
   warmUpMs: types.duration(3600),
+  formationMs: types.duration(3600),
   coldStart: types.flag,
   paranoid: types.flag,
   client: types.text,

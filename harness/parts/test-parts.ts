@@ -56,6 +56,8 @@ export interface Workload {
   readonly keepsToNode?: true;
   /** Set if `explore` uses it only for a target that names it, because its service does not imply its guarantee. */
   readonly onRequest?: true;
+  /** The op whose acknowledged effects the final reads must find, if there is one. A control run loses them on purpose. @internal */
+  readonly lastingOp?: string;
   /** Instantiates the workload for one test. Throws a `SpecError` if an option is invalid. @internal */
   create(setting: Setting): WorkloadParts;
 }

@@ -1,6 +1,6 @@
 /** The account of evidence: what a run or a search has set aside, excused, or left unchecked, and the verdict that follows. */
 
-import type { Verdict } from '../../checkers/checker.ts';
+import { type Validity, type Verdict, worst } from '../../checkers/checker.ts';
 import { displayList } from '../../history/display.ts';
 
 /** Something that the verdict does not cover. */
@@ -19,6 +19,8 @@ export interface EvidenceGap<Code extends string = string> {
   readonly example?: string;
   /** Set if it would be a violation at face value, and nothing excuses it. The verdict is then at best unknown. */
   readonly preventsPass?: true;
+  /** A clause that the headline of a pass must include, because it would otherwise claim too much. */
+  readonly caveat?: string;
 }
 
 /** The name of the verdict that a run gets if a gap prevents its pass. */
@@ -31,14 +33,36 @@ export function describeEvidenceGap({ reason, subjects, count = 1, example, reme
   return [`${reason}${extent && ` (${extent})`}.`, ...quotation, remedy].join(' ');
 }
 
-/** Returns the verdicts of the checks, with one more if a gap prevents a pass. */
-export function withEvidence(
-  checks: Readonly<Record<string, Verdict>>,
+export interface Conclusion {
+  readonly valid: Validity;
+  /** The verdicts of the checks, with one more if a gap prevents a pass. */
+  readonly checks: Readonly<Record<string, Verdict>>;
+  /** For a pass, the claim with its caveats. Otherwise the reason of the first check that has decided the verdict. */
+  readonly headline: string;
+}
+
+/**
+ * Derives the verdict and the headline of a run or a search.
+ *
+ * @param claim A clause that says what a pass has shown.
+ */
+export function conclude(
+  given: Readonly<Record<string, Verdict>>,
   gaps: readonly EvidenceGap[],
-): Readonly<Record<string, Verdict>> {
+  claim = 'every check passed',
+): Conclusion {
   const open = gaps.find(({ preventsPass }) => preventsPass);
-  if (open === undefined) return checks;
-  return { ...checks, [evidenceChecker]: { valid: 'unknown', reason: describeEvidenceGap(open).replace(/\.$/, '') } };
+  const evidence = open && ({ valid: 'unknown', reason: describeEvidenceGap(open).replace(/\.$/, '') } as const);
+  const checks = evidence === undefined ? given : { ...given, [evidenceChecker]: evidence };
+  const valid = worst(Object.values(checks).map((verdict) => verdict.valid));
+  if (valid !== true) {
+    const [name, { reason = `the ${name} check did not pass` }] = Object.entries(checks).find(
+      ([, verdict]) => verdict.valid === valid,
+    )!;
+    return { valid, checks, headline: reason };
+  }
+  const caveats = [...new Set(gaps.flatMap(({ caveat }) => caveat ?? []))];
+  return { valid, checks, headline: caveats.length === 0 ? claim : `${claim}, but ${caveats.join(', and ')}` };
 }
 
 /** Adds up the gaps of many runs. Each keeps the example and any further fields of its first run. */

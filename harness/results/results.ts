@@ -1,10 +1,9 @@
 /** The results of a run, as printed by `--json` and stored in results.json. */
 
-import { type Validity, type Verdict, worst } from '../../checkers/checker.ts';
+import type { Validity, Verdict } from '../../checkers/checker.ts';
 import type { AvailabilityVerdict } from '../../checkers/properties/availability.ts';
 import { countFaults } from '../../checkers/properties/faults.ts';
 import { unservedUnderLoad } from '../../checkers/properties/outages.ts';
-import { capitalize } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import { isRefusal } from '../../history/refusal.ts';
 import { nsAsSeconds } from '../../history/time-units.ts';
@@ -35,12 +34,12 @@ import { type Activity, testsApplication } from './activity.ts';
 import { type BootOptions, bootOptionsOf, type RunCost } from './boot-plan.ts';
 import { type ErrorWithoutFault, errorsChecker, warningsOfErrors } from './errors-without-faults.ts';
 import type { BrokenInvariant, Execution, LoadedCode, NodeChange, Server } from './execution.ts';
-import { describeEvidenceGap, withEvidence } from './gaps.ts';
+import { conclude } from './gaps.ts';
 import { describeHalfOpen, type HalfOpenConnection } from './half-open.ts';
 import { type Load, loadOf, overloadWarnings } from './load.ts';
 import { describeExcusedExits, describeRetriedStarts } from './node-exits.ts';
 import type { RunGap } from './run-gaps.ts';
-import { gapsOfRun } from './run-gaps.ts';
+import { gapsOfRun, warningsOfGaps } from './run-gaps.ts';
 import { type SkippedCheck, skippedChecksOf } from './skipped-checks.ts';
 import { countClientOps, gapsOf, type Tested, testedBy } from './tested.ts';
 import { describeUnmodelled, type UnmodelledFeature } from './unmodelled.ts';
@@ -311,7 +310,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     strict: strictVerdict([...caveats, ...gapsOf(tested)]),
   };
   const gaps = gapsOfRun({ ...run, skippedChecks });
-  const checkers = withEvidence(specOptions(spec).strict ? { ...run.checkers, ...strict } : run.checkers, gaps);
+  const { valid, checks: checkers } = conclude({ ...run.checkers, ...(specOptions(spec).strict && strict) }, gaps);
   const outcomeUnder = (guarantees: readonly Guarantee[], verdicts: Results['checkers'] = checkers) =>
     expectedOutcome(bug, guaranteesUnderDrift(guarantees, history), verdicts, Object.keys(faults));
   // A mixed-version cluster has only the guarantees of its weakest version.
@@ -322,7 +321,6 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
   const isLimited = (name: string, verdict: Verdict): boolean =>
     expected === null && verdict.valid === false && outcomeUnder(guarantees, { [name]: verdict }) === 'limit';
   const limitedCheckers = Object.entries(checkers).flatMap(([name, verdict]) => (isLimited(name, verdict) ? name : []));
-  const valid = worst(Object.values(checkers).map((verdict) => verdict.valid));
   const halfOpenConnections = valid === true ? [] : (execution.halfOpenConnections ?? []);
   const warnings = [
     ...(test.templateWarnings ?? []),
@@ -332,9 +330,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     ...caveats,
     ...describeExcusedExits(execution.excusedExits),
     ...describeRetriedStarts(execution.exits ?? [], test, history),
-    ...gaps
-      .filter(({ code, preventsPass }) => !preventsPass && (code === 'unexpected-read' || code === 'isolated-node'))
-      .map((gap) => capitalize(describeEvidenceGap(gap))),
+    ...warningsOfGaps(gaps),
     ...describeHalfOpen(halfOpenConnections),
   ];
   return resultsWithBothNames({

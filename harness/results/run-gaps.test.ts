@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { durable } from '../../checkers/properties/durable.ts';
 import { totalQueue } from '../../checkers/properties/total-queue.ts';
 import { History } from '../../history/history.ts';
-import { GapTally, withEvidence } from './gaps.ts';
+import { conclude, GapTally } from './gaps.ts';
 import { gapsOfRun } from './run-gaps.ts';
 
 const nodeIds = ['n1', 'n2'];
@@ -18,17 +18,27 @@ function call(node, f, argument, type, { value = argument, error } = {}) {
   ];
 }
 
+const connected = { contacts: { withPeers: nodeIds, withClients: nodeIds } };
 const write = call('n1', 'write', 5, 'ok');
 const read = (node, value) => call(node, 'read', null, 'ok', { value });
 const failedRead = (node, error, value = null) => call(node, 'read', null, 'fail', { error, value });
 
-function gapsOf(steps, { checker = durable, execution = {}, system = { clusterFile: 'ftest.cluster.yaml' } } = {}) {
+function gapsOf(
+  steps,
+  {
+    checker = durable,
+    execution = connected,
+    spec = {},
+    skippedChecks = [],
+    system = { clusterFile: 'ftest.cluster.yaml' },
+  } = {},
+) {
   const ops = steps.flatMap((step, process) => step.map((op) => ({ process, ...op })));
   const history = History.from(ops.map((op, index) => ({ ...op, index, time: index * 1e8 })));
-  const test = { system: { kind: 'server', ...system }, nodeIds, checkers: [checker] };
+  const test = { system: { kind: 'server', ...system }, spec, nodeIds, checkers: [checker] };
   const checkers = { [checker.name]: checker.check(history) };
   expect(checkers[checker.name].valid).toBe(true);
-  return gapsOfRun({ test, history, execution, checkers, skippedChecks: [] });
+  return gapsOfRun({ test, history, execution, checkers, skippedChecks });
 }
 
 const outcomesOf = (...args) => gapsOf(...args).map(({ code, preventsPass = false }) => [code, preventsPass]);
@@ -59,7 +69,7 @@ describe('a refused final read', () => {
     ['it is declared', read('n2', 5), [failedRead('n2', 'refused: HTTP 503')]],
     ['a later read succeeds', read('n2', 5), [failedRead('n2', 'loading'), read('n2', 5), read('n1', 5)]],
   ])('is not a gap if %s', (_, first, last) => {
-    expect(gapsOf(stepsWith(first, last))).toEqual([]);
+    expect(gapsOf(stepsWith(first, last)).map(({ code }) => code)).not.toContain('refused-final-read');
   });
 });
 
@@ -88,11 +98,45 @@ test.each([
   expect(outcomesOf(steps, { execution: { contacts } })).toEqual(expected);
 });
 
+test('outside the simulator, a node that serves nothing limits the headline', () => {
+  const steps = [write, failedRead('n2', 'not a member'), kill, finalReads, read('n1', 5)];
+  expect(gapsOf(steps, { execution: {} })).toMatchObject([
+    { code: 'unconfirmed-node', subjects: ['n2'], caveat: 'some nodes were not seen to take part' },
+  ]);
+});
+
+test('a declared refusal is counted and quoted', () => {
+  const refusal = call('n2', 'write', 6, 'fail', { error: 'refused: HTTP 503' });
+  expect(gapsOf([write, refusal, refusal, finalReads, read('n1', 5)])).toMatchObject([
+    { code: 'declared-refusal', count: 2, example: expect.stringContaining('"HTTP 503"') },
+  ]);
+});
+
+test('every kind of target accounts for its skipped checks, and for the scheduled faults that did not fire', () => {
+  const faults = ['at 1 s kill n2', 'at 2 s start n2', 'at 3 s kill leader', 'at 4 s pause leader'];
+  const options = {
+    system: { kind: 'state-machine' },
+    spec: { schedule: { faults } },
+    skippedChecks: [{ check: 'invariants', reason: 'checked only with --runtime sim' }],
+  };
+  expect(gapsOf([write, kill, finalReads, read('n1', 5)], options)).toMatchObject([
+    { code: 'skipped-check', subjects: ['invariants'] },
+    { code: 'fault-not-fired', subjects: ['kill', 'pause'], count: 2, example: '1 of 2 scheduled kill faults fired.' },
+  ]);
+});
+
 test('only a gap that prevents a pass changes the verdict, and a tally puts it first', () => {
   const gap = { code: 'a', subjects: ['n2'], reason: 'it was odd', remedy: 'Fix it.', count: 2, example: 'first' };
   const checks = { durable: { valid: true } };
-  expect(withEvidence(checks, [gap])).toBe(checks);
-  expect(withEvidence(checks, [{ ...gap, preventsPass: true }]).evidence.valid).toBe('unknown');
+  expect(conclude(checks, [gap], 'all kept')).toEqual({ valid: true, checks, headline: 'all kept' });
+  expect(conclude(checks, [{ ...gap, caveat: 'n2 was away' }], 'all kept').headline).toBe('all kept, but n2 was away');
+  expect(conclude(checks, [{ ...gap, preventsPass: true }], 'all kept')).toMatchObject({
+    valid: 'unknown',
+    checks: { evidence: { valid: 'unknown' } },
+    headline: 'it was odd (n2, 2 times). The first: first Fix it',
+  });
+  const failed = conclude({ durable: { valid: false, reason: 'lost' } }, [{ ...gap, preventsPass: true }], 'all kept');
+  expect(failed).toMatchObject({ valid: false, headline: 'lost' });
   const tally = new GapTally();
   tally.add(gap, { ...gap, subjects: ['n1'], example: 'second' }, { ...gap, preventsPass: true });
   expect(tally.all).toEqual([

@@ -1,22 +1,26 @@
-/** Finds the evidence that a run of servers has set aside, and decides whether it prevents a pass. */
+/** Finds the evidence that a run has set aside, and decides whether it prevents a pass. */
 
 import type { Verdict } from '../../checkers/checker.ts';
 import { checkSafely } from '../../checkers/checker.ts';
+import { groupBy } from '../../checkers/group-by.ts';
 import { countFaults } from '../../checkers/properties/faults.ts';
 import { isOutage } from '../../checkers/properties/majority-served.ts';
 import { lineOfPhase } from '../../checkers/properties/phases.ts';
 import type { TotalQueueVerdict } from '../../checkers/properties/total-queue.ts';
-import { displayText, plural, truncate } from '../../history/display.ts';
+import { capitalize, displayText, plural, truncate } from '../../history/display.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
-import { isDeclaredRefusal, isUnexpectedReply, unexpectedReply } from '../../history/refusal.ts';
+import { declaredRefusal, isDeclaredRefusal, isUnexpectedReply, unexpectedReply } from '../../history/refusal.ts';
 import { nsAsSeconds } from '../../history/time-units.ts';
 import { valueKey } from '../../history/value.ts';
 import type { Test } from '../parts/test.ts';
-import { faultOpsOf } from '../spec/fault.ts';
+import { episodeFaultsOf } from '../schedule/episodes/episode-syntax.ts';
+import { readTimedFault } from '../schedule/fault-syntax.ts';
+import { beginsFault, faultOpsOf } from '../spec/fault.ts';
 import { clientNodesOf } from '../systems/roles.ts';
+import type { ServerDefinition } from '../systems/server-definition.ts';
 import type { ExcusedExit, Execution, NodeExit } from './execution.ts';
-import type { EvidenceGap } from './gaps.ts';
+import { describeEvidenceGap, type EvidenceGap } from './gaps.ts';
 import { quoteLogBriefly } from './log-tail.ts';
 import { retriedStartsOf } from './node-exits.ts';
 import type { SkippedCheck } from './skipped-checks.ts';
@@ -32,6 +36,10 @@ export const runGapKinds = {
     remedy:
       'If that reply promises that a write is stored, add "ok: TEXT" to the cluster file. If it is a refusal, add "refusal: TEXT".',
   },
+  'declared-refusal': {
+    reason: 'a reply matched "refusal" in the cluster file, so its op was taken to have had no effect',
+    remedy: 'Check that the server never applies a request to which it gives this reply.',
+  },
   'refused-final-read': {
     reason:
       'a node that served reads before any fault refused final reads that others answered, so its data was not checked',
@@ -46,6 +54,12 @@ export const runGapKinds = {
     reason: 'a node exchanged no data with any other node, and served no request',
     remedy:
       'Correct the address at which it joins. To wait until it has joined, add "setUp: REQUEST => TEXT" to the cluster file.',
+    caveat: 'some nodes took no part',
+  },
+  'unconfirmed-node': {
+    reason: 'a node served no request, and only the simulator shows whether it replicates',
+    remedy: 'Run the test once with --runtime sim, or let the node answer reads.',
+    caveat: 'some nodes were not seen to take part',
   },
   'unreached-node': {
     reason: 'a node received no data at all, although the history has ops of it',
@@ -63,9 +77,30 @@ export const runGapKinds = {
     reason: 'the data of a replica was not compared with that of the others',
     remedy: 'Give the target digests, or let the node answer reads.',
   },
+  'skipped-check': {
+    reason: 'a check that the target declares could not be made',
+    remedy: 'Run the test once in a way that allows this check.',
+  },
+  'fault-not-fired': {
+    reason: 'a scheduled fault had no effect, because its node was down or its trigger did not occur',
+    remedy: 'The verdict does not cover it.',
+  },
 } as const;
 
 export type RunGap = EvidenceGap<keyof typeof runGapKinds>;
+
+/** The summary of a run has other lines for the remaining kinds, or the user has asked for them. */
+const warnedKinds: readonly RunGap['code'][] = [
+  'unexpected-read',
+  'unexpected-change',
+  'isolated-node',
+  'unconfirmed-node',
+];
+
+export const warningsOfGaps = (gaps: readonly RunGap[] = []): readonly string[] =>
+  gaps
+    .filter(({ code, preventsPass }) => !preventsPass && warnedKinds.includes(code))
+    .map((gap) => capitalize(describeEvidenceGap(gap)));
 
 interface CheckedRun {
   readonly test: Test;
@@ -75,9 +110,10 @@ interface CheckedRun {
   readonly skippedChecks: readonly SkippedCheck[];
 }
 
-/** Something that has happened on a node, with a function that quotes it. */
+/** Something that has happened, with a function that quotes it. */
 interface Occurrence {
-  readonly node: string;
+  /** Usually a node. */
+  readonly subject: string;
   quote(): string;
 }
 
@@ -85,19 +121,28 @@ const quotedLengthMax = 200;
 
 /** Takes linear time, and checks the history a second time if it has unexpected replies to reads. */
 export function gapsOfRun(run: CheckedRun): readonly RunGap[] {
+  const { test, execution } = run;
+  if (execution.startFailure !== undefined) return [];
+  return [
+    ...(test.system.kind === 'server' ? serverGaps(run, test.system) : []),
+    ...gapOf('excused-exit', (execution.excusedExits ?? []).map(ofExit)),
+    ...skippedCheckGaps(run.skippedChecks),
+    ...gapOf('fault-not-fired', unfiredFaults(run)),
+  ];
+}
+
+function serverGaps(run: CheckedRun, { clusterFile }: ServerDefinition): readonly RunGap[] {
   const { test, history, execution } = run;
-  if (test.system.kind !== 'server' || execution.startFailure !== undefined) return [];
   const completions = [...history.clientInvocations()].flatMap((line) => {
     const completion = history.completionOf(line);
     return completion < 0 ? [] : [history.op(completion)];
   });
   return [
-    ...(test.system.clusterFile === undefined ? [] : clusterGaps(run, completions)),
+    ...(clusterFile === undefined ? [] : clusterGaps(run, completions)),
     ...unexpectedReplies(run, completions),
     ...excusedLoss(run, completions),
     ...gapOf('retried-start', retriedStartsOf(execution.exits ?? [], test, history).map(ofExit)),
-    ...gapOf('excused-exit', (execution.excusedExits ?? []).map(ofExit)),
-    ...gapOf('replica-not-compared', run.skippedChecks.flatMap(ofSkippedCheck)),
+    ...gapOf('declared-refusal', completions.filter(({ error }) => isDeclaredRefusal(error)).map(ofOp)),
   ];
 }
 
@@ -106,7 +151,7 @@ const hasFaults = (history: History): boolean => Object.keys(countFaults(history
 function gapOf(code: RunGap['code'], occurrences: readonly Occurrence[], preventsPass = false): readonly RunGap[] {
   const [first] = occurrences;
   if (first === undefined) return [];
-  const subjects = [...new Set(occurrences.map(({ node }) => node))].sort();
+  const subjects = [...new Set(occurrences.map(({ subject }) => subject))].sort();
   const example = displayText(first.quote());
   return [
     { code, subjects, ...runGapKinds[code], count: occurrences.length, example, ...(preventsPass && { preventsPass }) },
@@ -114,20 +159,40 @@ function gapOf(code: RunGap['code'], occurrences: readonly Occurrence[], prevent
 }
 
 const ofOp = ({ node = '', f, time, error }: Op): Occurrence => ({
-  node,
+  subject: node,
   quote() {
-    const reply = truncate(String(error).replace(unexpectedReply, ''), quotedLengthMax);
+    const reply = truncate(String(error).replace(unexpectedReply, '').replace(declaredRefusal, ''), quotedLengthMax);
     return `${node} answered the ${f} at ${nsAsSeconds(time)} with "${reply}".`;
   },
 });
 
 const ofExit = ({ node, time, log }: NodeExit | ExcusedExit): Occurrence => ({
-  node,
+  subject: node,
   quote: () => `${node} exited at ${nsAsSeconds(time)}. ${quoteLogBriefly(log)}`,
 });
 
-const ofSkippedCheck = ({ nodes = [], reason }: SkippedCheck): readonly Occurrence[] =>
-  nodes.map((node) => ({ node, quote: () => `${reason}.` }));
+function skippedCheckGaps(skipped: readonly SkippedCheck[]): readonly RunGap[] {
+  const replicas = skipped.flatMap(({ nodes = [], reason }) =>
+    nodes.map((node) => ({ subject: node, quote: () => `${reason}.` })),
+  );
+  const others = skipped
+    .filter(({ nodes }) => nodes === undefined)
+    .map(({ check, reason }) => ({ subject: check, quote: () => `${check}: ${reason}.` }));
+  return [...gapOf('replica-not-compared', replicas), ...gapOf('skipped-check', others)];
+}
+
+/** The history does not say which entry a fault came from, so this compares their numbers for each kind. */
+function unfiredFaults({ test: { spec, nodeIds }, history }: CheckedRun): readonly Occurrence[] {
+  if (spec.schedule === undefined) return [];
+  const timed = spec.schedule.faults.map((text) => readTimedFault(text, nodeIds, spec.roles));
+  const injected = countFaults(history);
+  const planned = [...timed, ...episodeFaultsOf(spec)].map(({ fault }) => fault.f).filter(beginsFault);
+  return [...groupBy(planned, (f) => f)].flatMap(([f, entries]) => {
+    const fired = injected[f] ?? 0;
+    const quote = (): string => `${fired} of ${plural(entries.length, `scheduled ${f} fault`)} fired.`;
+    return entries.slice(fired).map(() => ({ subject: f, quote }));
+  });
+}
 
 const isUnexpectedRead = ({ type, f, error }: Op): boolean =>
   type === 'fail' && f === 'read' && isUnexpectedReply(error);
@@ -167,18 +232,17 @@ function clusterGaps({ test, history, execution }: CheckedRun, completions: read
   const isolated = nodes.filter((node) => execution.contacts?.withPeers.includes(node) === false);
   const opsOf = (node: string): readonly Op[] => completions.filter((op) => op.node === node);
   const unreached = isolated.filter((node) => !execution.contacts!.withClients.includes(node));
-  const idle = isolated.filter((node) => !unreached.includes(node) && opsOf(node).every(({ type }) => type !== 'ok'));
+  const firstRefusalsOf = (candidates: readonly string[]): readonly Occurrence[] =>
+    candidates.map(opsOf).flatMap((ops) => (ops.every(({ type }) => type !== 'ok') ? ops.slice(0, 1).map(ofOp) : []));
+  const idle = firstRefusalsOf(isolated.filter((node) => !unreached.includes(node)));
   return [
     // A run without faults claims nothing about replication.
-    ...gapOf(
-      'isolated-node',
-      idle.flatMap((node) => opsOf(node).slice(0, 1).map(ofOp)),
-      hasFaults(history),
-    ),
+    ...gapOf('isolated-node', idle, hasFaults(history)),
+    ...gapOf('unconfirmed-node', execution.contacts === undefined ? firstRefusalsOf(nodes) : []),
     ...gapOf(
       'unreached-node',
       unreached.map((node) => ({
-        node,
+        subject: node,
         quote: () => `The history has ${plural(opsOf(node).length, 'op')} of ${node}.`,
       })),
       true,

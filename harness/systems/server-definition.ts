@@ -299,6 +299,8 @@ export interface Endpoint {
   readonly tls?: Credentials;
   /** Present if the node is a stand-in. @internal */
   readonly standIn?: StandInState;
+  /** Returns how often another node has sent data to this one. Present only for a cluster file in the simulator. @internal */
+  readonly arrivalsFrom?: (node: string) => number;
 }
 
 /** The argument of the function that opens a client. */

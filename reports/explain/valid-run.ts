@@ -2,6 +2,7 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import { properties } from '../../checkers/properties/index.ts';
 import type { Property } from '../../checkers/properties/property.ts';
+import { conclude } from '../../harness/results/gaps.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { type FaultFamily, faultDescriptors } from '../../harness/spec/fault.ts';
 import { capitalize, displayList, displayText, plural } from '../../history/display.ts';
@@ -47,10 +48,8 @@ export function describeValidRun(results: Results, lines: Lines): ValidRun {
   const events = [...faultCounts(results.faults), ...(changes === 0 ? [] : [plural(changes, 'leader change')])];
   const propertiesText = displayText(describeProperties(results.checkers));
   const faultsText = events.length === 0 ? 'without faults' : `across ${displayList(events)}`;
-  return {
-    line: `${capitalize(propertiesText)} ${faultsText}, ${plural(results.stats.invoke, 'op')}`,
-    untested: untestedBy(results),
-  };
+  const claim = `${capitalize(propertiesText)} ${faultsText}, ${plural(results.stats.invoke, 'op')}`;
+  return { line: conclude(results.checkers, results.gaps ?? [], claim).headline, untested: untestedBy(results) };
 }
 
 function describeProperties(checkers: Results['checkers']): string {

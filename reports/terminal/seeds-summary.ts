@@ -3,6 +3,7 @@
 import { groupBy } from '../../checkers/group-by.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { describeActivity } from '../../harness/results/activity.ts';
+import { describeEvidenceGap } from '../../harness/results/gaps.ts';
 import type { ListedRun, RunsResults } from '../../harness/results/results.ts';
 import { displayCount, displayList, plural } from '../../history/display.ts';
 import { listAtMost } from '../explain/field-text.ts';
@@ -43,6 +44,8 @@ export function renderSeeds(summary: SeedsSummary, terminal: Terminal): string {
       `${isStrict ? 'Unknown, because --strict requires complete coverage: ' : ''}${untested.join(' ')}`,
     );
   }
+  for (const gap of failed === 0 ? (summary.gaps ?? []) : [])
+    if (!gap.preventsPass) writer.paragraph(`Set aside: ${describeEvidenceGap(gap)}`);
   if (activity !== undefined) {
     writeReasons(writer, failedRuns, firstFailure?.seed, 'invalid', 'red');
     writeReasons(writer, unknownRuns, undefined, 'unknown', 'yellow');

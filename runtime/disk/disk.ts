@@ -286,7 +286,7 @@ export class Disk {
    * survives, along with all earlier writes to the same file.
    */
   failPower(torn = false): void {
-    const random = this.#random;
+    const random = this.writesBack ? this.#random : undefined;
     const reorders = random?.chance(1, 2);
     if (random !== undefined && reorders) this.#writeBack(random, torn);
     this.observer?.beforePowerFailure();
@@ -299,6 +299,11 @@ export class Disk {
     this.lastWritten = undefined;
     const restored = new Map<Node, Node>();
     for (const { node } of this.root.entries.values()) restoreEntries(node as Folder, node as Folder, restored);
+  }
+
+  /** Whether some unsynced pages may have reached the disk when the power fails. */
+  protected get writesBack(): boolean {
+    return true;
   }
 
   #writeBack(random: Random, torn: boolean): void {

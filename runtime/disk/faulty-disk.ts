@@ -7,7 +7,7 @@
  * - `slow-disk`: each sync takes `factor` milliseconds, and its data is not durable until then.
  * - `torn-write`: the power fails during the next sync, and only part of the unsynced data reaches the disk.
  * - `misdirect`: the next sync writes one page to the wrong offset in the file.
- * - `ignored-fsync`: syncs do nothing.
+ * - `ignored-fsync`: syncs do nothing, and no page is written back, so that a power failure restores the files as they were.
  *
  * The last two become visible only after a power failure.
  */
@@ -118,6 +118,10 @@ export class FaultyDisk extends Disk {
     if (!this.hasFailedSync) return;
     this.hasFailedSync = false;
     for (const { content } of this.files()) content.reread();
+  }
+
+  protected override get writesBack(): boolean {
+    return !this.#faults.ignoresSyncs;
   }
 
   override failPower(torn = false): void {

@@ -84,6 +84,7 @@ export interface SystemSandbox {
   /** Set if no client connects to the node. It then counts as ready as soon as it runs. */
   readonly hasNoClients?: boolean;
   readonly standIn?: StandInState;
+  readonly arrivalsFrom?: Endpoint['arrivalsFrom'] | undefined;
   /**
    * Returns the ports on which the node listens for outside connections. Present if a forwarder accepts connections on
    * its behalf, so that a successful connection does not prove that the node listens.
@@ -174,6 +175,7 @@ export class SystemNode extends PodNode {
       inside,
       ...(tls && { tls }),
       ...(options.standIn && { standIn: options.standIn }),
+      ...(options.arrivalsFrom && { arrivalsFrom: options.arrivalsFrom }),
     };
     this.versions = [new ServerVersion(id, options.source?.())];
     this.#system = system;

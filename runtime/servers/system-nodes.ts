@@ -1,5 +1,6 @@
 /** Hosts the nodes of a third-party system, using the target's plans, callbacks, and clients. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { balanceOf, specOptions } from '../../harness/options/spec-options.ts';
@@ -306,6 +307,8 @@ export class SystemNodes implements Hosting {
     if (this.#firstStarts) this.#firstStarts.hasBegunSetUp = true;
     const logOf = (id: string): readonly string[] => this.#nodes.find((node) => node.id === id)?.lastLines ?? [];
     await unlessAborted(setUp(this.#system, this.#endpoints, this.#test, logOf), this.#closing.signal);
+    const { formationMs } = specOptions(this.#test.spec);
+    if (formationMs !== undefined) await sleep(formationMs, undefined, { signal: this.#closing.signal });
     await this.untilRetried();
     await Promise.all(this.#nodes.map((node) => node.queryVersion()));
     // Persist the initial state, because power failures should test only later writes.

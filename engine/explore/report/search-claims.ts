@@ -1,8 +1,10 @@
 /** The claims of a search and their limits, as plain text for the terminal, the page, and JUnit. */
 
 import { runErrorChecker } from '../../../explore/runs/job.ts';
+import type { Formation } from '../../../explore/self-checks/formation.ts';
 import { describeError, kindOfError } from '../../../harness/results/errors-without-faults.ts';
-import { capitalize, displayCount, displayList, plural } from '../../../history/display.ts';
+import { conclude } from '../../../harness/results/gaps.ts';
+import { capitalize, displayCount, displayList, displayMs, plural } from '../../../history/display.ts';
 import { listAtMost } from '../../../reports/explain/field-text.ts';
 import { describeEffort, describeFaultKinds } from '../../../reports/terminal/search-progress.ts';
 import type { ExploreFinding, ExploreResults } from '../explore-results.ts';
@@ -23,13 +25,13 @@ const longerSearch = 'Search longer with --for.';
 export const sentence = (clause: string): string => `${clause.replace(/\.$/, '')}.`;
 
 /** A pass names only the runs that had a verdict. */
-export function headlineOf({ valid, reason, findings, runs, progress }: ExploreResults): string {
+export function headlineOf({ valid, reason, findings, runs, progress, gaps = [] }: ExploreResults): string {
   if (valid === false) return `${plural(findings.length, 'violation')} found in ${plural(runs, 'run')}`;
   if (valid === 'unknown') return `no violation found, but the search is inconclusive: ${reason}`;
   const inconclusive = progress.unknown + progress.limits;
   const extent = inconclusive === 0 ? '' : `${displayCount(runs - inconclusive)} of `;
   const faults = Object.keys(progress.faults).length === 0 ? ' without faults' : '';
-  return `no violation found in ${extent}${plural(runs, 'run')}${faults}`;
+  return conclude({}, gaps, `no violation found in ${extent}${plural(runs, 'run')}${faults}`).headline;
 }
 
 export const headlineOfFinding = ({ shrunk, violation: { checker, reason }, isUnshrunk }: ExploreFinding): string =>
@@ -40,7 +42,7 @@ export const headlineOfFinding = ({ shrunk, violation: { checker, reason }, isUn
 
 /** Returns what the runs did, by label. */
 export function testedBy(results: ExploreResults): readonly (readonly [label: string, text: string])[] {
-  const { progress, workloads = [], nodeCounts = [], situations = [], corpus } = results;
+  const { progress, workloads = [], nodeCounts = [], situations = [], corpus, formation, controlNoticedBy } = results;
   const reached = situations.filter(({ isReached }) => isReached).map(({ situation }) => situation);
   const earlier = corpus?.earlierRuns ? `, after ${plural(corpus.earlierRuns, 'run')} of earlier searches` : '';
   const rows = {
@@ -50,8 +52,15 @@ export function testedBy(results: ExploreResults): readonly (readonly [label: st
     server: progress.versions?.join(' and ') ?? '',
     faults: describeFaultKinds(progress) || 'none',
     reached: reached.join(', '),
+    failover: formation === undefined ? '' : describeFormation(formation),
+    control: controlNoticedBy ? `the ${controlNoticedBy} check noticed a deliberate loss of data` : '',
   };
   return Object.entries(rows).filter(([, text]) => text !== '');
+}
+
+function describeFormation({ survivesAfterMs, takeoverMs }: Formation): string {
+  const wait = `, once the cluster had ${displayMs(survivesAfterMs)} to form; most runs waited for that`;
+  return `writes resumed ${displayMs(takeoverMs)} after the loss of a node${survivesAfterMs > 0 ? wait : ''}`;
 }
 
 /** Returns the evidence that the verdict leaves out. The entries that prevent a pass come first. */

@@ -31,6 +31,7 @@ function keysOf({ test, journal }: Session, driven: DrivenBoot | undefined): rea
     specOptions(spec).yieldAt,
     specOptions(spec).startTime,
     warmUpMs,
+    specOptions(spec).formationMs,
     needsDiskModel(test),
     'setUpService' in test.system && test.service.name,
   ];

@@ -25,6 +25,7 @@ import { Failpoints } from '../../machine/failpoints.ts';
 import { Machine } from '../../machine/incarnation.ts';
 import { type Links, linksOf } from '../../machine/network/links.ts';
 import { sharedLocalhostOf } from '../../machine/network/shared-localhost.ts';
+import { trafficOf } from '../../machine/network/traffic.ts';
 import { stackTagSwitch } from '../../machine/recording/stack-tags.ts';
 import { runAs } from '../../machine/running.ts';
 import type { World } from '../../machine/world.ts';
@@ -169,6 +170,9 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
       discardData: async () => disk.discardData(),
       checkFiles: () => disk.describeOldData(),
       listeningPorts: async () => listeningPortsOf(machine),
+      ...(this.#system.clusterFile !== undefined && {
+        arrivalsFrom: (peer: string) => this.#world.stateOf(trafficOf).arrivals(peer, machine.id),
+      }),
       source: () => latest.first.file,
       async initialize() {
         const migrated = plan.preparation?.migrate && prepared.migrated;

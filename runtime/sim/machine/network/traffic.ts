@@ -1,6 +1,7 @@
 /** Counts the writes between nodes, and records them for the message diagram. */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { allClients, MessageLog } from '../../../../harness/recording/message-log.ts';
 import type { Execution } from '../../../../harness/results/execution.ts';
 import type { Op } from '../../../../history/op.ts';
@@ -23,8 +24,8 @@ export class Traffic {
   readonly #ops = new WeakMap<Speaker, Op | undefined>();
   #messages = 0;
   #bytes = 0;
-  readonly #withPeers = new Set<string>();
-  readonly #withClients = new Set<string>();
+  /** The number of times that each machine has sent data to each other one, since the start of the world. */
+  readonly #arrivals = new Map<string, Map<string, number>>();
 
   constructor(world: World) {
     this.#world = world;
@@ -69,8 +70,21 @@ export class Traffic {
   /** Notes that data has gone to a socket of another machine. A datagram for a closed port does not count. */
   noteContact(from: Machine, to: Machine): void {
     if (from === to) return;
-    const clients = this.#world.harness.machine;
-    (from === clients || to === clients ? this.#withClients : this.#withPeers).add(from.id).add(to.id);
+    const counts = getOrInsert(this.#arrivals, from.id, () => new Map<string, number>());
+    counts.set(to.id, (counts.get(to.id) ?? 0) + 1);
+  }
+
+  arrivals(from: string, to: string): number {
+    return this.#arrivals.get(from)?.get(to) ?? 0;
+  }
+
+  get #contacts(): NonNullable<Execution['contacts']> {
+    const pairs = [...this.#arrivals].flatMap(([from, counts]) => [...counts.keys()].map((to) => [from, to]));
+    const hasClient = (pair: readonly string[]): boolean => pair.includes(this.#world.harness.machine.id);
+    return {
+      withPeers: [...new Set(pairs.filter((pair) => !hasClient(pair)).flat())],
+      withClients: [...new Set(pairs.filter(hasClient).flat())],
+    };
   }
 
   arrived(row: number): void {
@@ -81,7 +95,7 @@ export class Traffic {
     const log = this.#log;
     return {
       traffic: { messages: this.#messages, bytes: this.#bytes },
-      contacts: { withPeers: [...this.#withPeers], withClients: [...this.#withClients] },
+      contacts: this.#contacts,
       ...(log && { messages: log }),
       ...(this.recorder && { programSteps: this.recorder.steps }),
     };

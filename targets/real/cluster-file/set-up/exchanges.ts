@@ -12,6 +12,7 @@ import { describeReply } from '../replies/reply-reader.ts';
 import { ownKeysFrom } from '../replies/wire-values.ts';
 import type { Link, Request, Requests } from '../requests.ts';
 import type { Key } from '../source.ts';
+import { Participation } from './participation.ts';
 
 /** Attempts begin for this long, which covers slow elections. */
 const patienceMs = 30_000;
@@ -37,12 +38,14 @@ export class Exchanges {
   readonly requests: Requests;
   /** The joins and other set-up requests, whose replies may have had an error in their text. */
   forming: readonly Exchange[] = [];
+  readonly participation: Participation;
   readonly #links = new Map<Endpoint, Link>();
   readonly #startMs = performance.now();
   #count = 1;
 
   constructor(requests: Requests) {
     this.requests = requests;
+    this.participation = new Participation(requests.endpoints);
   }
 
   /** Returns a key and a value that nothing else uses. */
@@ -66,11 +69,13 @@ export class Exchanges {
     }
   }
 
-  data(endpoint: Endpoint, name: DataKey, given: DataArguments = {}): Promise<Exchange> {
+  async data(endpoint: Endpoint, name: DataKey, given: DataArguments = {}): Promise<Exchange> {
     // A slow cluster gets more time in later attempts.
     const timeoutMs =
       (this.requests.kind === 'command' ? 5000 : 2000) + Math.floor((performance.now() - this.#startMs) / 5);
-    return this.send(endpoint, dataRequest(this.requests.settings, name, given), timeoutMs);
+    const exchange = await this.send(endpoint, dataRequest(this.requests.settings, name, given), timeoutMs);
+    if (name === 'write' || name === 'enqueue') this.participation.changed();
+    return exchange;
   }
 
   /** Names a key and its line. */

@@ -18,7 +18,8 @@ export async function checkQueue(exchanges: Exchanges, reader: ReplyReader, lagM
     const hasValue = ({ fields }: Exchange): boolean => reader.learnValue(fields, value);
     const dequeue = succeeded(enqueue) && (await pollUntil(() => exchanges.data(to, 'dequeue'), hasValue, lagMs));
     const hasArrived = dequeue !== false && hasValue(dequeue);
-    if (!hasArrived) failed.push(enqueue, ...(dequeue ? [dequeue] : []));
+    if (hasArrived) exchanges.participation.served(to);
+    else failed.push(enqueue, ...(dequeue ? [dequeue] : []));
     return { enqueue, hasArrived };
   }
 

@@ -57,7 +57,9 @@ export class RegisterCheck {
     this.#reader.sent(value);
     const hasValue = ({ fields }: Exchange): boolean => this.#reader.learnValue(fields, value);
     const read = await this.#readUntil(node, key, hasValue, withinMs);
-    return hasValue(read) ? undefined : read;
+    if (!hasValue(read)) return read;
+    this.#exchanges.participation.served(node);
+    return undefined;
   }
 
   #readUntil(
@@ -258,7 +260,10 @@ export class RegisterCheck {
     const looksMissing = (each: Exchange): boolean =>
       !hasValue(each) && this.#reader.means('missing', each.fields) && !this.#reader.isMissingAmbiguous;
     const read = await this.#readUntil(node, control.key, (each) => !looksMissing(each));
-    if (hasValue(read)) await this.#learnMissingOn(node);
+    if (hasValue(read)) {
+      exchanges.participation.served(node);
+      await this.#learnMissingOn(node);
+    }
     if (!looksMissing(read)) return;
     const advice = `If ${node.node} has not joined, ${this.#howToJoin} If this is how it refuses a read, add "missing: ambiguous".`;
     throw exchanges.failure(`${node.node} says that a key is missing which another node has`, [read], advice);

@@ -1,4 +1,5 @@
 /** The start of every run: the joins, and then a check of the request lines without faults. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { checkAddresses } from '../check-requests.ts';
 import { ReplyReader } from '../replies/reply-reader.ts';
 import type { Requests } from '../requests.ts';
@@ -10,6 +11,8 @@ import { RegisterCheck } from './register-check.ts';
 
 const firstLagMs = 100;
 const lagMsMax = 12_000;
+/** The pauses between checks while a node neither serves nor replicates. */
+const joinPausesMs = [500, 1500, 4000, 8000, 16_000];
 
 /** Returns a reader that knows only what the settings declare. Throws a SpecError for a malformed pattern. */
 export function newReader({ settings: { ok, missing, refusal }, source }: Requests): ReplyReader {
@@ -27,19 +30,32 @@ export function newReader({ settings: { ok, missing, refusal }, source }: Reques
 export async function setUpCluster(requests: Requests): Promise<ReplyReader> {
   checkAddresses(requests);
   const exchanges = new Exchanges(requests);
-  const { write, enqueue } = requests.settings;
   try {
     exchanges.forming = await formCluster(exchanges);
-    const startMs = performance.now();
-    return await patiently(async () => {
-      // Later attempts wait longer for a write to appear, because some systems replicate only now and then.
-      const lagMs = Math.min(lagMsMax, firstLagMs + (performance.now() - startMs) / 2);
-      const reader = newReader(requests);
-      if (write !== undefined) await new RegisterCheck(exchanges, reader, lagMs).run();
-      if (enqueue !== undefined) await checkQueue(exchanges, reader, lagMs);
-      return reader;
-    });
+    let reader = await learnReplies(exchanges);
+    // A node may reply differently once it has joined. If it never does, the run reports that.
+    for (const pauseMs of joinPausesMs) {
+      if (!hasDataLines(requests) || exchanges.participation.isComplete) break;
+      await sleep(pauseMs);
+      reader = await learnReplies(exchanges);
+    }
+    return reader;
   } finally {
     exchanges.close();
   }
+}
+
+const hasDataLines = ({ settings }: Requests): boolean => (settings.write ?? settings.enqueue) !== undefined;
+
+function learnReplies(exchanges: Exchanges): Promise<ReplyReader> {
+  const { write, enqueue } = exchanges.requests.settings;
+  const startMs = performance.now();
+  return patiently(async () => {
+    // Later attempts wait longer for a write to appear, because some systems replicate only now and then.
+    const lagMs = Math.min(lagMsMax, firstLagMs + (performance.now() - startMs) / 2);
+    const reader = newReader(exchanges.requests);
+    if (write !== undefined) await new RegisterCheck(exchanges, reader, lagMs).run();
+    if (enqueue !== undefined) await checkQueue(exchanges, reader, lagMs);
+    return reader;
+  });
 }
