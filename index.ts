@@ -127,7 +127,7 @@ export type {
   SyncFailed,
 } from './node-contract/node.ts';
 export { Outbox } from './node-contract/outbox.ts';
-export type { Outcome, ServiceName, ServiceOp } from './node-contract/service.ts';
+export type { ClientExchange, Outcome, ServiceName, ServiceOp } from './node-contract/service.ts';
 export type {
   Bug,
   Guarantee,

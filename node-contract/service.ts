@@ -43,6 +43,14 @@ export interface ServiceOp {
   readonly value: unknown;
 }
 
+/** A request that a client has sent, and the reply to it, as text for people. */
+export interface ClientExchange {
+  /** Such as `GET /keys/3`. */
+  readonly request: string;
+  /** Such as `HTTP 404: NoSuchKey`. */
+  readonly reply: string;
+}
+
 /** The result of an op, as a client reports it. */
 export interface Outcome {
   /** `ok` if the op took effect, `fail` if it definitely did not, and `info` if that is unknown. */
@@ -53,6 +61,11 @@ export interface Outcome {
   readonly error?: unknown;
   /** Set if the reply violated the service's protocol, which is a bug in the node. `error` describes the reply. */
   readonly isNonsense?: true;
+  /**
+   * The requests and replies from which the client of a server has derived this outcome. A finding quotes them if it rests on
+   * the op. They are not part of the history, and ftest masks and shortens them.
+   */
+  readonly exchanges?: readonly ClientExchange[];
 }
 
 /** The body of a client's request. The `rpcs` of its service describe the fields. */

@@ -12,6 +12,7 @@ import { linesOf } from '../../reports/application/failures.ts';
 import type { ClusterExplanation } from '../../reports/cluster/cluster-facts.ts';
 import { describeCluster } from '../../reports/cluster/cluster-text.ts';
 import { sentencesOf } from '../../reports/explain/headline.ts';
+import { describeQuotes } from '../../reports/quotes/quotes-text.ts';
 import { describeFailedRun } from '../../suite/report/suite-terminal.ts';
 import { type ExitCode, exitCodeOf, exitCodes } from '../exit.ts';
 import { withoutWorkflowCommands } from '../terminal/annotations.ts';
@@ -95,7 +96,12 @@ function explain(explanation: ClusterExplanation | undefined): readonly string[]
   const { headline, clusterTrace } = explanation;
   const { columns } = terminal();
   const opening = wrap(displayText([`${headline.line}.`, ...sentencesOf(headline, true)].join(' ')), columns, '  ');
-  return [...opening, ...describeCluster(clusterTrace, screenLines - opening.length, columns)];
+  const quotes = describeQuotes(explanation, columns);
+  return [
+    ...opening,
+    ...describeCluster(clusterTrace, screenLines - opening.length - quotes.length, columns),
+    ...quotes,
+  ];
 }
 
 function describeProcessors({ processors, difference }: ReplayResults): readonly string[] {

@@ -1,13 +1,16 @@
 /** The result for one history, as `ftest check --json` prints it. */
+
 import type { Validity, Verdict } from '../../checkers/checker.ts';
 import { checkConvergence } from '../../checkers/properties/convergence.ts';
 import type { TransactionalVerdict } from '../../checkers/transactional/evidence.ts';
+import type { QuotedOp } from '../../harness/explanations/quoted-op.ts';
 import type { Headline } from '../../harness/results/results.ts';
 import type { History } from '../../history/history.ts';
 import type { HistoryChecker } from '../../history-check/history-checker.ts';
 import { type ProofKind, proofOf } from '../../history-check/proof.ts';
 import { headlineOf } from '../../reports/explain/headline.ts';
 import type { CheckedFile } from '../../reports/html/history-report.ts';
+import { quotesFromStored } from '../../reports/quotes/quoted-ops.ts';
 import type { GivenOptions } from '../options/table.ts';
 import type { Source } from './sources.ts';
 
@@ -20,6 +23,8 @@ export interface CheckedHistory {
   readonly reason?: string;
   /** A one-line description of the violation. Only an invalid history has one. */
   readonly headline?: Headline;
+  /** The requests and replies that a stored run has for the ops of the violations. */
+  readonly quotes?: readonly QuotedOp[];
   /** The name of the workload, or null if there are no ops. */
   readonly workload: string | null;
   /** The source of the workload's name: the caller, the run's test.json, or the ops. */
@@ -98,6 +103,7 @@ export function checkedHistory(source: Source, outcome: CheckOutcome, options: G
     valid,
     ...(reason === undefined ? {} : { reason }),
     ...(headline === undefined ? {} : { headline }),
+    ...(headline && history && quotesFromStored({ checkers, headline }, history, source.run?.results ?? {})),
     workload,
     workloadFrom: workload === null ? null : workloadSource,
     model: checker?.model ?? null,
@@ -139,7 +145,7 @@ const nothingRuledOut = { anomalies: [], not: [], alsoNot: [] } as const;
 export const notChecked = { workload: 'not known', model: 'not checked', checkMs: 0 } as const;
 
 export function reportedFile(checked: CheckedHistory, history: History): CheckedFile {
-  const { file: name, valid, reason, headline, ops, anomalies, not, alsoNot, evidence, checkMs } = checked;
+  const { file: name, valid, reason, headline, quotes, ops, anomalies, not, alsoNot, evidence, checkMs } = checked;
   const workload = checked.workload ?? notChecked.workload;
   const model =
     checked.model ?? (checked.workloadFrom === 'run' ? 'the checkers of its run' : 'defined by the workload');
@@ -148,6 +154,7 @@ export function reportedFile(checked: CheckedHistory, history: History): Checked
     name,
     history,
     ...(headline === undefined ? {} : { headline }),
+    ...(quotes && { quotes }),
     verdict: { valid, ...(reason === undefined ? {} : { reason }), ops, ...ruledOut, ...evidence },
     workload,
     model,

@@ -16,6 +16,7 @@ import {
   verdictWord,
   worstAnomaly,
 } from '../../reports/explain/verdict.ts';
+import { clusterLinesMinWithQuotes, describeQuotes } from '../../reports/quotes/quotes-text.ts';
 import { largestFitting } from '../../reports/terminal/screen.ts';
 import { limited, limitedToEnd, SummaryWriter, styleOf, type Terminal } from '../../reports/terminal/summary-writer.ts';
 import { explanationLinesOf } from '../../reports/terminal/terminal.ts';
@@ -55,7 +56,9 @@ export function renderFindingScreen(finding: ShrunkFinding, terminal: Terminal):
       rowsMax,
       terminal,
     );
-  const sections = sectionsOf(finding, terminal);
+  const quotes: Section = (linesMax) =>
+    describeQuotes(finding.stored.outcome?.results ?? {}, terminal.columns, linesMax);
+  const sections = [quotes, ...sectionsOf(finding, terminal)];
   const render = (size: number): string => {
     const writer = new SummaryWriter(terminal);
     writeViolation(writer, finding, terminal);
@@ -115,7 +118,8 @@ function sectionsOf(
   const entries = [...(schedule?.faults ?? []), ...(schedule?.episodes?.flat() ?? [])].map(maskedEntry);
   const faults: Section = () =>
     limited(wrap(displayText(`Faults: ${entries.join('; ') || 'none'}.`), columns, '  '), faultLinesMax);
-  const cluster: Section = (linesMax) => describeCluster(results.clusterTrace, linesMax, columns);
+  const clusterLinesMin = results.quotes && clusterLinesMinWithQuotes;
+  const cluster: Section = (linesMax) => describeCluster(results.clusterTrace, linesMax, columns, clusterLinesMin);
   if (isRealTime) return [faults, results.clusterTrace === undefined || hasAnomaly ? reasoning : cluster];
   if (needsNoTrace(outcome)) return [results.clusterTrace === undefined ? faults : cluster, cause];
   // An abridged trace may leave out the faults. That of a native server is then mostly its clients' retries.

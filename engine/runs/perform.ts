@@ -11,7 +11,9 @@ import {
   TargetFailed,
   withLocation,
 } from '../../harness/diagnostics/failures.ts';
+import { ExchangeLog } from '../../harness/recording/exchange-log.ts';
 import { LogBuffer } from '../../harness/recording/log-buffer.ts';
+import type { Results } from '../../harness/results/results.ts';
 import { maskedResults } from '../../harness/results/run-secrets.ts';
 import type { Journal, Runtime } from '../../harness/run/interfaces.ts';
 import { unrecorded } from '../../harness/run/memory-journal.ts';
@@ -22,8 +24,10 @@ import { maskOfRun, maskOutput } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { isDriven, type TestSpec } from '../../harness/spec/spec.ts';
 import { testsServers } from '../../harness/systems/target-kind.ts';
+import type { History } from '../../history/history.ts';
 import { withClusterFacts } from '../../reports/cluster/cluster-facts.ts';
 import { withHeadline } from '../../reports/explain/headline.ts';
+import { quotesOf } from '../../reports/quotes/quoted-ops.ts';
 import { withCpuWatch } from '../../runtime/real/real-time/cpu-watch.ts';
 import { withDriver } from '../registry.ts';
 import { withWatchdog } from '../simulator/step-watchdog.ts';
@@ -91,9 +95,10 @@ export async function performUnwatched(
   try {
     const measured = capabilitiesOf(spec.runtime).virtualTime ? runtime : withCpuWatch(runtime);
     const logs = testsServers(test.system, spec) ? new LogBuffer() : undefined;
-    const { credentials = [], ...outcome } = await runTest(test, wrap(measured), journal, signal, logs);
+    const exchanges = new ExchangeLog();
+    const { credentials = [], ...outcome } = await runTest(test, wrap(measured), journal, signal, logs, exchanges);
     registerCredentials(credentials);
-    const explained = withHeadline(outcome.results, outcome.history);
+    const explained = withQuotes(withHeadline(outcome.results, outcome.history), outcome.history, exchanges);
     const results = logs ? withClusterFacts(explained, outcome.history, test, logs.lines) : explained;
     return {
       ...outcome,
@@ -108,6 +113,11 @@ export async function performUnwatched(
     throw classified;
   }
 }
+
+const withQuotes = (results: Results, history: History, exchanges: ExchangeLog): Results =>
+  results.valid !== false || exchanges.isEmpty
+    ? results
+    : { ...results, ...quotesOf(results, history, ({ index }) => exchanges.of(index)) };
 
 /** Gives a class to an error that the user's target has caused. Runtimes throw a plain Error if a node crashes. */
 function classifyError(error: unknown, { simulator, config, program }: TestSpec): unknown {

@@ -115,6 +115,7 @@ function lastReplyOf({ worker, progress }: Simulator, session: Session): Promise
         for (const entry of reply.entries) {
           if ('op' in entry) journal.record(entry.op);
           else if ('log' in entry) journal.log(...entry.log);
+          else if ('exchanged' in entry) journal.exchanged?.(...entry.exchanged);
           else if ('notice' in entry) journal.announce?.(entry.notice);
           else if ('announced' in entry) process.stderr.write(`${maskSecrets(entry.announced)}\n`);
           else if ('counts' in entry) journal.counted?.(entry.counts);

@@ -7,6 +7,7 @@ import type { LineCoverage, Session } from '../../harness/run/interfaces.ts';
 import type { PackedError } from '../../harness/run/worker-pool.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { Op } from '../../history/op.ts';
+import type { ClientExchange } from '../../node-contract/service.ts';
 
 export type Request =
   | {
@@ -28,6 +29,7 @@ export type Request =
 export type Entry =
   | { readonly op: Op }
   | { readonly log: readonly [node: string, time: number, text: string] }
+  | { readonly exchanged: readonly [index: number, exchanges: readonly ClientExchange[]] }
   | { readonly change: NodeChange }
   | { readonly counts: ScenarioCounts }
   | { readonly notice: string }

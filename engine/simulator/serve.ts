@@ -49,6 +49,7 @@ async function execute({
   const journal: Journal = {
     record: (op) => void entries.push({ op }),
     log: (...log) => void entries.push({ log }),
+    exchanged: (...exchanged) => void entries.push({ exchanged }),
     nodeChanged: (change) => void entries.push({ change }),
     counted: (counts) => void entries.push({ counts }),
     announce: (notice) => void entries.push({ notice }),

@@ -14,6 +14,7 @@ import type { Cause } from '../explanations/application-trace.ts';
 import type { ClusterTrace } from '../explanations/cluster-trace.ts';
 import type { CrashWindow } from '../explanations/crash-window.ts';
 import type { LogComparison } from '../explanations/log-comparison.ts';
+import type { QuotedOp } from '../explanations/quoted-op.ts';
 import type { UnsyncedWrites } from '../explanations/unsynced-writes.ts';
 import type { Variations } from '../explanations/variations.ts';
 import { specOptions, withOptions } from '../options/spec-options.ts';
@@ -137,6 +138,8 @@ export interface Results {
   readonly valid: Validity;
   /** A summary of the violation. Absent if there is none, and in runs stored by older versions of ftest. */
   readonly headline?: Headline;
+  /** The requests and replies of up to 60 ops of the violations, starting with the headline's. Absent if the client reports none. */
+  readonly quotes?: readonly QuotedOp[];
   /** The lines of the trace that leads to the violation. Present in a shrunk run, and in a stored run of simulated servers. */
   readonly trace?: readonly string[];
   /** The statements that cause an application's failure, if an experiment in the simulator has confirmed them. */

@@ -2,6 +2,7 @@
 
 import type { Op, Process } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
+import type { ClientExchange } from '../../node-contract/service.ts';
 import type { ClusterView } from '../generators/generator.ts';
 import type { Test } from '../parts/test.ts';
 import type { ClusterBehaviour } from '../recording/cluster-behaviour.ts';
@@ -23,6 +24,7 @@ export interface Completion {
   readonly type: 'ok' | 'fail' | 'info';
   readonly value: Value;
   readonly error?: Value | undefined;
+  readonly exchanges?: readonly ClientExchange[];
   /**
    * The index of the invocation's line, if the runtime knows it. It prevents a late reply from being mistaken for the
    * reply to the process's next op.
@@ -73,6 +75,8 @@ export interface Journal {
   flush(): void;
   /** Receives the runtime's lines for the user, which otherwise go to stderr. */
   readonly announce?: Announce | undefined;
+  /** Called with the requests and replies of the op that was invoked at `index`. @internal */
+  exchanged?(index: number, exchanges: readonly ClientExchange[]): void;
   /** Called when a node's role changes. */
   nodeChanged?(change: NodeChange): void;
   /** Called at each request of a scenario, with its counts so far. @internal */

@@ -13,6 +13,7 @@ import { isInjectedFault } from '../../checkers/properties/faults.ts';
 import type { Op, OpType, Process } from '../../history/op.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import type { Value } from '../../history/value.ts';
+import type { ClientExchange } from '../../node-contract/service.ts';
 import { assignProcess, type ContextOptions, canStart, RunContext } from '../generators/context.ts';
 import type { Generator, OpDraft, Thread } from '../generators/generator.ts';
 import { nothing } from '../generators/ops.ts';
@@ -30,6 +31,8 @@ export interface InterpreterOptions extends ContextOptions {
   /** Chooses the node for each op during the load. Without it, each thread uses its fixed node. */
   readonly balancer?: Balancer | undefined;
   readonly leaderFollowing?: LeaderFollowing | undefined;
+  /** Receives the exchanges of each completion that is not late, with the index of its invocation. */
+  onExchanges?(index: number, exchanges: readonly ClientExchange[]): void;
   /** Receives the text of each `log` op. */
   onLog?(time: number, text: string): void;
 }
@@ -106,6 +109,7 @@ export class Interpreter implements Decider {
     const invocation = this.#outstanding[this.#context.slot(thread)];
     if (invocation === undefined) return;
     if (completion.invocation !== undefined && completion.invocation !== invocation.index) return;
+    if (completion.exchanges !== undefined) this.#options.onExchanges?.(invocation.index, completion.exchanges);
     const type = thread === 'nemesis' ? 'info' : completion.type;
     this.#complete(thread, invocation, type, completion.value, completion.error);
   }

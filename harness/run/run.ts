@@ -13,6 +13,7 @@ import type { ApplicationTrace } from '../explanations/application-trace.ts';
 import type { ClusterView } from '../generators/generator.ts';
 import { specOptions } from '../options/spec-options.ts';
 import type { Test } from '../parts/test.ts';
+import type { ExchangeLog } from '../recording/exchange-log.ts';
 import type { LogBuffer } from '../recording/log-buffer.ts';
 import type { RecordedMessages } from '../recording/message-log.ts';
 import { checkAssertions } from '../results/assertions.ts';
@@ -58,6 +59,7 @@ export interface RunOutcome {
  * Errors from the runtime and the journal propagate, because they are failures of the harness and not verdicts.
  *
  * @param logs Receives a copy of the nodes' logs.
+ * @param exchangeLog Receives the requests and replies that clients report.
  * @throws SpecError if the runtime cannot inject a requested fault.
  */
 export async function runTest(
@@ -66,6 +68,7 @@ export async function runTest(
   journal: Journal,
   signal?: AbortSignal,
   logs?: LogBuffer,
+  exchangeLog?: ExchangeLog,
 ): Promise<RunOutcome> {
   checkFaults(test, runtime);
   const beganMs = performance.now();
@@ -86,6 +89,7 @@ export async function runTest(
       journal.log(node, time, text);
     },
     flush: () => journal.flush(),
+    exchanged: (index, exchanges) => exchangeLog?.add(index, exchanges),
     nodeChanged: (change) => journal.nodeChanged?.(change),
     counted: (counts) => journal.counted?.(counts),
     invariantBroken: (broken) => journal.invariantBroken?.(broken),
@@ -195,6 +199,7 @@ export function interpret(test: Test, view: ClusterView, journal: Journal): Inte
     seed,
     view,
     nemeses: test.nemeses,
+    onExchanges: (index, exchanges) => journal.exchanged?.(index, exchanges),
     onLog: (time, text) => journal.log('harness', time, text),
   });
 }

@@ -27,6 +27,7 @@ import {
   worstAnomaly,
 } from '../explain/verdict.ts';
 import { escapeHtml } from '../html/markup.ts';
+import { describeQuotes } from '../quotes/quotes-text.ts';
 
 /** Escapes text for XML 1.0. Characters that XML forbids even as references become U+FFFD. */
 export function escapeXml(text: string): string {
@@ -65,7 +66,10 @@ function evidence(name: string, verdict: Verdict, results: Results, spec: TestSp
     explanations.push(causeLines(results.cause, { colours: false, columns: 120 }, Number.POSITIVE_INFINITY).join('\n'));
   const expected = describeExpected(results);
   const { headline } = results;
-  const headlineText = headline?.checker === name ? [[`${headline.line}.`, ...sentencesOf(headline)].join('\n')] : [];
+  const headlineText =
+    headline?.checker === name
+      ? [[`${headline.line}.`, ...sentencesOf(headline), ...describeQuotes(results, 120)].join('\n')]
+      : [];
   return [
     ...headlineText,
     sentence(summarizeVerdict(verdict)),

@@ -43,9 +43,11 @@ export function withClusterFacts(results: Results, history: History, test: Test,
 }
 
 /** The parts of a failed run's results that explain it. */
-export type ClusterExplanation = Required<Pick<Results, 'headline' | 'clusterTrace'>>;
+export type ClusterExplanation = Required<Pick<Results, 'headline' | 'clusterTrace'>> & Pick<Results, 'quotes'>;
 
 export const clusterExplanationOf = ({
   headline,
   clusterTrace,
-}: Partial<Results> = {}): ClusterExplanation | undefined => headline && clusterTrace && { headline, clusterTrace };
+  quotes,
+}: Partial<Results> = {}): ClusterExplanation | undefined =>
+  headline && clusterTrace && { headline, clusterTrace, ...(quotes && { quotes }) };

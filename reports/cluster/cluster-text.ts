@@ -66,10 +66,15 @@ function withRestartsJoined(rows: readonly Row[]): readonly Row[] {
 }
 
 const textWidthMin = 30;
-const linesMin = 14;
+const linesMinDefault = 14;
 
-/** Returns a title and the events of the lowest ranks, in `linesMax` lines, or 14 if that is more. Returns nothing if there is no event. */
-export function describeCluster(trace: ClusterTrace | undefined, linesMax: number, columns: number): readonly string[] {
+/** Returns a title and the events of the lowest ranks, in `linesMax` lines, or `linesMin` if that is more. Returns nothing if there is no event. */
+export function describeCluster(
+  trace: ClusterTrace | undefined,
+  linesMax: number,
+  columns: number,
+  linesMin = linesMinDefault,
+): readonly string[] {
   if (trace === undefined || trace.events.length === 0) return [];
   const shown = new Set<ClusterEvent>();
   const shownRows = (): readonly Row[] => withRestartsJoined(rowsOf(trace.events.filter((event) => shown.has(event))));

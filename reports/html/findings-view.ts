@@ -20,6 +20,7 @@ import {
   isTransactional,
   violationsOf,
 } from '../explain/verdict.ts';
+import { renderQuotes } from '../quotes/quotes-view.ts';
 import { renderCounterexamples, titleOf } from './counterexample.ts';
 import { hasDetails, renderDetails } from './details.ts';
 import type { Drawn } from './drawing.ts';
@@ -99,7 +100,7 @@ function summary(
   const caveats = warnings
     .filter((warning) => !untested.includes(warning))
     .map((warning) => markup`<p class="warning">Warning: ${warning}</p>`);
-  return markup`${renderHeadline('headline', validRun?.line ?? describeVerdict(results), results)}${valid === false ? null : [renderOverview(timeline), caveats]}${limitsView(untested)}${valid === false ? renderEvidence('summary', results, timeline) : null}${renderClusterTrace(results, nodeIdsOf(spec))}${renderClusterCause(results)}${renderTrace(results)}${actions(
+  return markup`${renderHeadline('headline', validRun?.line ?? describeVerdict(results), results)}${valid === false ? null : [renderOverview(timeline), caveats]}${limitsView(untested)}${valid === false ? renderEvidence('summary', results, timeline) : null}${renderQuotes(results)}${renderClusterTrace(results, nodeIdsOf(spec))}${renderClusterCause(results)}${renderTrace(results)}${actions(
     [
       [valid !== true && details.get(worst?.[0] ?? '')?.id, 'Full explanation'],
       ['op-timeline', hasProblems ? 'Show in the timeline' : 'Open the timeline'],

@@ -5,6 +5,7 @@
 
 import { type Verdict, worst } from '../../checkers/checker.ts';
 import type { KeyFailure, LinearizableVerdict, Linearization } from '../../checkers/linearizable/evidence.ts';
+import type { QuotedOp } from '../../harness/explanations/quoted-op.ts';
 import type { Headline } from '../../harness/results/results.ts';
 import { displayCount, displayMs, displayText, displayValue, plural, truncate } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
@@ -13,6 +14,7 @@ import { readFaults } from '../explain/fault-windows.ts';
 import { asSentence } from '../explain/field-text.ts';
 import { nodesIn } from '../explain/finding-trace.ts';
 import { isTransactional, summarizeVerdict } from '../explain/verdict.ts';
+import { renderQuotes } from '../quotes/quotes-view.ts';
 import { type Counterexample, drawingFrame, drawingId, renderCounterexamples, titleOf } from './counterexample.ts';
 import { statistics } from './coverage-view.ts';
 import { hasDetails, hasFindings, renderDetails } from './details.ts';
@@ -48,6 +50,7 @@ export interface CheckedFile {
   readonly checkMs: number;
   /** Set if the history is invalid. */
   readonly headline?: Headline;
+  readonly quotes?: readonly QuotedOp[];
 }
 
 /** Limits for the whole page. */
@@ -176,7 +179,7 @@ function renderFileHeadline(id: string, file: CheckedFile, backdrop: Backdrop): 
   const line =
     headline?.line ?? (verdict.valid === true ? `No violation found${summaryText && `: ${summaryText}`}` : summaryText);
   const picture = headline === undefined ? null : renderEvidence(id, explained(file), backdrop);
-  return markup`${renderHeadline(`${id}-headline`, line, file)}${picture}`;
+  return markup`${renderHeadline(`${id}-headline`, line, file)}${picture}${renderQuotes(file)}`;
 }
 
 /**

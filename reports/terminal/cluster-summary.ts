@@ -8,6 +8,7 @@ import { describeCluster } from '../cluster/cluster-text.ts';
 import { describeClusterCause } from '../explain/cluster-cause-text.ts';
 import { sentencesOf } from '../explain/headline.ts';
 import { describeExpected, describeServers, verdictSign, verdictWord } from '../explain/verdict.ts';
+import { describeQuotes } from '../quotes/quotes-text.ts';
 import { limited, SummaryWriter, styleOf, type Terminal } from './summary-writer.ts';
 import type { Summary } from './terminal.ts';
 
@@ -35,7 +36,14 @@ export function renderClusterSummary(
   const entries = [...(spec.schedule?.faults ?? []), ...(spec.schedule?.episodes?.flat() ?? [])];
   const faults = limited(wrapped(`Faults: ${entries.map(maskedEntry).join('; ')}.`), faultLinesMax);
   const remarks = [...conclusions, describeExpected(results)].flatMap(wrapped);
-  const opening = [...violation, ...(clusterTrace === undefined ? faults : []), ...remarks, ''];
+  const quotes = describeQuotes(results, terminal.columns);
+  const opening = [
+    ...violation,
+    ...(clusterTrace === undefined ? faults : []),
+    ...remarks,
+    '',
+    ...(quotes.length === 0 ? [] : [...quotes, '']),
+  ];
   const cause = describeClusterCause(results).map((line) => `  ${line}`);
   const freeLines = screenLines - 1 - opening.length;
   const cluster = describeCluster(clusterTrace, freeLines - cause.length, terminal.columns);

@@ -1,5 +1,6 @@
 /** The terminal summary of a run. It starts with the verdict and ends with the command that reproduces the run. */
 
+import type { Validity } from '../../checkers/checker.ts';
 import { explanationOf } from '../../checkers/explained.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
@@ -41,7 +42,9 @@ import {
   whyNotLinearizable,
   worstAnomaly,
 } from '../explain/verdict.ts';
-import { type Style, SummaryWriter, styleOf, type Terminal } from './summary-writer.ts';
+import { clusterLinesMinWithQuotes, describeQuotes } from '../quotes/quotes-text.ts';
+import { largestFitting } from './screen.ts';
+import { limited, type Style, SummaryWriter, styleOf, type Terminal } from './summary-writer.ts';
 
 export interface Summary {
   readonly results: Results;
@@ -167,10 +170,40 @@ export function explanationLinesOf(summary: Summary, terminal: Terminal): readon
         .split('\n');
 }
 
-/** Renders the summary, with a trailing newline. */
+/** @param isBrief whether the checkers that passed share one line */
+function writeCheckers(writer: SummaryWriter, results: Results, isBrief: boolean): void {
+  const signOf = (valid: Validity): string => writer.styled(styleOf(valid), verdictSign(valid));
+  const all = Object.entries(results.checkers);
+  const listed = all.filter(([, { valid }]) => !isBrief || valid !== true);
+  const width = Math.max(0, ...listed.map(([name]) => name.length));
+  for (const [name, verdict] of listed)
+    writer.hanging(
+      `  ${signOf(verdict.valid)} ${name.padEnd(width)}  `,
+      width + 6,
+      checkerSummary(name, verdict, results),
+    );
+  const passed = all.filter((entry) => !listed.includes(entry)).map(([name]) => name);
+  if (passed.length > 0) writer.hanging(`  ${signOf(true)} `, 4, passed.join(', '));
+}
+
+/** This leaves four of a screen's 40 rows for the progress lines, and for a long command. */
+const rowsMax = 36;
+const sectionSizes = { min: 4, max: 20 };
+
+/** Renders the summary, with a trailing newline. If it quotes replies, it drops details until it fits on one screen. */
 export function renderSummary(summary: Summary, terminal: Terminal): string {
   if (isApplicationRun(summary)) return renderApplicationSummary(summary, terminal);
+  const hasQuotes = describeQuotes(summary.results, terminal.columns).length > 0;
+  if (!hasQuotes) return renderSections(summary, terminal);
+  const render = (size: number): string =>
+    renderSections(summary, terminal, size < sectionSizes.max ? size : undefined);
+  return largestFitting(render, sectionSizes, rowsMax, terminal);
+}
+
+/** @param linesMax if given, it limits each section, and the summary omits statistics and the details of passed checks */
+function renderSections(summary: Summary, terminal: Terminal, linesMax?: number): string {
   const { results, spec } = summary;
+  const isBrief = linesMax !== undefined;
   const writer = new SummaryWriter(terminal);
   const style = styleOf(results.valid);
   writer.line(
@@ -188,8 +221,11 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
   const expected = describeExpected(results);
   if (expected !== undefined) writer.paragraph(expected, '  ', '  ', 'yellow');
   writer.line();
-  const cluster = describeCluster(clusterTrace, screenLines - writer.lineCount, terminal.columns);
-  for (const line of cluster.length === 0 ? [] : [...cluster, '']) writer.line(line);
+  const cluster = isBrief
+    ? describeCluster(clusterTrace, linesMax, terminal.columns, clusterLinesMinWithQuotes)
+    : describeCluster(clusterTrace, screenLines - writer.lineCount, terminal.columns);
+  for (const section of [cluster, describeQuotes(results, terminal.columns, linesMax)])
+    for (const line of section.length === 0 ? [] : [...section, '']) writer.line(line);
   const bug = results.bug === null ? '' : `, bug ${results.bug}`;
   writer.field(
     'test',
@@ -208,7 +244,7 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
     ['messages', describeMessages(results)],
     ['elements', describePropagation(results)],
   ] as const) {
-    if (text !== '') writer.field(label, text);
+    if (text !== '' && (!isBrief || label === 'skipped')) writer.field(label, text);
   }
   const broken = results.brokenInvariants[0];
   if (broken !== undefined) {
@@ -218,12 +254,11 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
     );
   }
   writer.line();
-  const width = Math.max(0, ...Object.keys(results.checkers).map((name) => name.length));
-  for (const [name, verdict] of Object.entries(results.checkers)) {
-    const sign = writer.styled(styleOf(verdict.valid), verdictSign(verdict.valid));
-    writer.hanging(`  ${sign} ${name.padEnd(width)}  `, width + 6, checkerSummary(name, verdict, results));
-  }
-  writeExplanation(writer, summary, terminal);
+  writeCheckers(writer, results, isBrief);
+  if (isBrief) {
+    const explanation = limited(explanationLinesOf(summary, terminal), linesMax);
+    for (const line of explanation.length === 0 ? [] : ['', ...explanation]) writer.line(line);
+  } else writeExplanation(writer, summary, terminal);
   writer.line();
   if (results.store !== null && results.trace !== undefined)
     writer.unwrappedField('trace', `${results.store}/trace.txt`);

@@ -10,6 +10,7 @@ import { isRecord } from '../../harness/diagnostics/definition-checks.ts';
 import { RuntimeFailed, SetUpFailed } from '../../harness/diagnostics/failures.ts';
 import type { Test } from '../../harness/parts/test.ts';
 import { isInformative } from '../../harness/results/log-tail.ts';
+import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import type { Endpoint, ThirdPartySystem } from '../../harness/systems/server-definition.ts';
 import { isUnexpectedReply } from '../../history/refusal.ts';
 import type { KnownServiceName, Outcome, Service, ServiceName, ServiceOp } from '../../node-contract/service.ts';
@@ -182,21 +183,31 @@ export function outcomeOf(
   },
 ): Outcome {
   if (!isRecord(answer) || !types.includes(answer.type)) throw errorOf();
-  const { type, value, error } = answer as unknown as Outcome;
+  const { type, value, error, exchanges } = answer as unknown as Outcome;
+  if (exchanges !== undefined && !(Array.isArray(exchanges) && exchanges.every(isExchange))) {
+    throw SpecError.invalidDefinition(
+      `a client of ${name} must give the exchanges of ${op.f} as an array of { request, reply } with two strings, but gave ${maskSecrets(inspect(exchanges, { breakLength: Infinity, compact: true }))}`,
+    );
+  }
+  const common = { type, ...(exchanges && { exchanges }) };
   if (type !== 'ok')
     return {
-      type,
+      ...common,
       value: type === 'fail' && isUnexpectedReply(error) && isJson(value) ? value : op.value,
       ...(error === undefined ? {} : { error: isJson(error) ? error : describeError(error) }),
     };
   const serviceShapes: Readonly<Record<string, ResultShape>> | undefined = resultShapes[service as KnownServiceName];
   // The shapes of a custom service's results are unknown, so any JSON is accepted.
-  if (serviceShapes === undefined && (value === undefined || isJson(value))) return { type, value: value ?? op.value };
+  if (serviceShapes === undefined && (value === undefined || isJson(value)))
+    return { ...common, value: value ?? op.value };
   const result = serviceShapes === undefined ? anyJson : serviceShapes[op.f];
-  if (result === undefined) return { type, value: op.value };
-  if (isJson(value) && result.matches(value, op)) return { type, value };
+  if (result === undefined) return { ...common, value: op.value };
+  if (isJson(value) && result.matches(value, op)) return { ...common, value };
   throw errorOf(result.description);
 }
+
+const isExchange = (each: unknown): boolean =>
+  isRecord(each) && typeof each.request === 'string' && typeof each.reply === 'string';
 
 /** Returns the name under which `outcomeOf` checks a service's results. */
 export const checkedNameOf = ({ name, isCustom }: Pick<Service, 'name' | 'isCustom'>): ServiceName =>

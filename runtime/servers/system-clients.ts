@@ -4,6 +4,7 @@
  */
 
 import { SpecError } from '../../harness/diagnostics/bad-input.ts';
+import { boundedExchanges } from '../../harness/recording/exchange-log.ts';
 import type { Completion, Invocation } from '../../harness/run/interfaces.ts';
 import { maskSecrets, withSecretsMasked } from '../../harness/secrets/secrets.ts';
 import { NoAnswer } from '../../harness/systems/http-client.ts';
@@ -81,12 +82,13 @@ export class SystemClients {
       if (opened !== undefined) opened.inFlight = undefined;
     }
     if (opened !== undefined && (outcome.type === 'info' || inFlight.signal.aborted)) this.#close(process, opened);
-    const { type, value, error } = outcome;
+    const { type, value, error, exchanges = [] } = outcome;
     return {
       process,
       type,
       value: value as Value,
       ...(error === undefined ? {} : { error: withSecretsMasked(error as Value) }),
+      ...(exchanges.length > 0 && { exchanges: boundedExchanges(exchanges) }),
     };
   }
 

@@ -22,6 +22,7 @@ import type { HistoryChecker } from '../../../history-check/history-checker.ts';
 import { describeOpenPairs } from '../../../history-check/proof.ts';
 import { alignColumns, isRecord } from '../../../reports/explain/field-text.ts';
 import { describeToleratedLosses, verdictWord } from '../../../reports/explain/verdict.ts';
+import { describeQuotes } from '../../../reports/quotes/quotes-text.ts';
 
 /** The words that name a property and its violation. */
 type PropertyWording = Pick<HistoryChecker, 'property' | 'breach' | 'model'>;
@@ -34,6 +35,8 @@ const stepsMax = 30;
 const anomaliesMax = 4;
 const transactionsMax = 6;
 const transactionLength = 100;
+
+const quoteColumns = 100;
 
 const onKey = (key: Value | undefined): string => (key === undefined ? '' : ` on key ${displayValue(key)}`);
 
@@ -72,6 +75,7 @@ export function describeChecked(
     ...anomaliesOf(checked, history, wording.breach),
   ];
   lines.push(...(explanation.length > 0 ? explanation : reason === undefined ? [] : [`  ${reason}`]));
+  lines.push(...describeQuotes(checked, quoteColumns));
   lines.push(...(checked.notes ?? []).map((note) => `  Note: ${note}.`));
   if (valid === true && openPairs !== undefined && checked.proof === 'none')
     lines.push(`  ${describeOpenPairs(openPairs)}`);

@@ -9,11 +9,11 @@ import type { Endpoint, SystemClient } from '../../../harness/systems/server-def
 import { truncate } from '../../../history/display.ts';
 import { declaredRefusal, unexpectedReply } from '../../../history/refusal.ts';
 import type { Value } from '../../../history/value.ts';
-import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import type { ClientExchange, Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { type DataArguments, type DataKey, dataRequest } from './data-requests.ts';
 import type { Fields } from './replies/fields.ts';
 import { describeReply, type ReplyReader } from './replies/reply-reader.ts';
-import { ownKeysFrom } from './replies/wire-values.ts';
+import { ownKeysFrom, wireKeyOf } from './replies/wire-values.ts';
 import type { Link, Requests } from './requests.ts';
 import type { ClientSettings } from './settings.ts';
 
@@ -33,16 +33,21 @@ export class DataClient implements SystemClient {
   readonly #link: Link;
   readonly #reader: ReplyReader;
   #hasDequeued = false;
+  /** Those of the op in flight, without the ones for the control key. */
+  #exchanges: ClientExchange[] = [];
 
   constructor(requests: Requests, reader: ReplyReader, endpoint: Endpoint) {
     this.#settings = requests.settings;
-    this.#link = requests.open(endpoint);
+    this.#link = requests.open(endpoint, ({ values }, exchange) => {
+      if (values?.key !== wireKeyOf(control.key)) this.#exchanges.push(exchange);
+    });
     this.#reader = reader;
   }
 
   async invoke(op: ServiceOp, signal: AbortSignal): Promise<Outcome> {
+    this.#exchanges = [];
     try {
-      return await this.#perform(op, signal);
+      return { ...(await this.#perform(op, signal)), exchanges: this.#exchanges };
     } catch (error) {
       if (error instanceof NoAnswer && !error.sent) return { type: 'fail', error: error.message };
       throw error;

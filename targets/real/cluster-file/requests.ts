@@ -1,11 +1,14 @@
 /** Sends the request lines of a cluster file to the nodes of one run. */
+
 import { resolve } from 'node:path';
 import { getOrInsert } from '../../../checkers/group-by.ts';
 import { SpecError } from '../../../harness/diagnostics/bad-input.ts';
 import type { Endpoint } from '../../../harness/systems/server-definition.ts';
+import type { ClientExchange } from '../../../node-contract/service.ts';
 import { type ClientKind, parseClientLine } from './client-line.ts';
 import { fill, type ListedNode, type Scope, scopeOf, type Values } from './placeholders.ts';
 import { type Fields, fieldsOf } from './replies/fields.ts';
+import { describeReply } from './replies/reply-reader.ts';
 import type { ClientSettings } from './settings.ts';
 import type { Key, Source } from './source.ts';
 import { textPattern } from './text-pattern.ts';
@@ -92,7 +95,8 @@ export class Requests {
     return fill(request.line, this.#scopeOf(request, endpoint)).trim();
   }
 
-  open(endpoint: Endpoint): Link {
+  /** @param onReply receives each request that gets a reply */
+  open(endpoint: Endpoint, onReply?: (request: Request, exchange: ClientExchange) => void): Link {
     const connections = new Map<Transport, Connection>();
     const close = (): void => {
       for (const connection of connections.values()) connection.close();
@@ -104,10 +108,9 @@ export class Requests {
       const connection = getOrInsert(connections, transport, () => transport.open(endpoint));
       this.#count++;
       try {
-        const reply = await untilAborted(
-          connection.send(request.line, this.#scopeOf(request, endpoint), signal),
-          signal,
-        );
+        const scope = this.#scopeOf(request, endpoint);
+        const reply = await untilAborted(connection.send(request.line, scope, signal), signal);
+        onReply?.(request, { request: fill(request.line, scope).trim(), reply: describeReply(reply) });
         return fieldsOf(reply, request.values?.key);
       } catch (error) {
         close();

@@ -4,10 +4,11 @@ import type { JetStreamClient } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
 import { importPeer } from '../../../harness/systems/peer-packages.ts';
 import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/systems/server-definition.ts';
-import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import type { ClientExchange, Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { reconnectingClient } from '../connections.ts';
 import { padded } from '../padding.ts';
 import { answerTimeoutMs } from './api.ts';
+import { withExchangesReported } from './exchanges.ts';
 
 export const clientPort = 4222;
 export const streamName = 'ftest';
@@ -70,21 +71,26 @@ export async function publish(op: ServiceOp, { jetstream, options }: OpContext):
 
 export const clientFactory =
   (perform: (op: ServiceOp, context: OpContext) => Promise<Outcome>) =>
-  ({ endpoint, options }: ClientSetting): SystemClient =>
-    reconnectingClient(
-      { open: () => connect(endpoint), isOpen: (each) => !each.isClosed(), close: (each) => void each.close() },
+  ({ endpoint, options }: ClientSetting): SystemClient => {
+    /** Those of the op in flight. */
+    let exchanges: ClientExchange[] = [];
+    const open = async (): Promise<NatsConnection> =>
+      withExchangesReported(await connect(endpoint), (exchange) => exchanges.push(exchange));
+    return reconnectingClient(
+      { open, isOpen: (each) => !each.isClosed(), close: (each) => void each.close() },
       async (op, connection) => {
         const [, { jetstream }] = await load();
+        exchanges = [];
         try {
-          return await perform(op, {
-            connection,
-            options,
-            jetstream: jetstream(connection, { timeout: answerTimeoutMs }),
-          });
+          const context = { connection, options, jetstream: jetstream(connection, { timeout: answerTimeoutMs }) };
+          const outcome = await perform(op, context);
+          return { ...outcome, exchanges: [...exchanges, ...(outcome.exchanges ?? [])] };
         } catch (error) {
           // The library's name for "no responders": the server knows of no leader for the stream.
-          if ((error as Error).name === 'JetStreamNotEnabled') return { type: 'fail', error: 'no responders' };
+          if ((error as Error).name === 'JetStreamNotEnabled')
+            return { type: 'fail', error: 'no responders', exchanges };
           throw error;
         }
       },
     );
+  };

@@ -13,7 +13,9 @@ async function read(jetstream: JetStreamClient, op: ServiceOp): Promise<Outcome>
   }
   await consumer.delete();
   if (found.length < count) throw new Error(`${count - found.length} of ${count} messages were not delivered`);
-  return { type: 'ok', value: found };
+  // The messages arrive on a subscription, which the connection does not report.
+  const exchanges = count === 0 ? [] : [{ request: `fetch ${count} messages`, reply: JSON.stringify(found) }];
+  return { type: 'ok', value: found, exchanges };
 }
 
 export const openSet = clientFactory((op, context) => {
