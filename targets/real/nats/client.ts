@@ -8,7 +8,7 @@ import type { ClientExchange, Outcome, ServiceOp } from '../../../node-contract/
 import { reconnectingClient } from '../connections.ts';
 import { padded } from '../padding.ts';
 import { answerTimeoutMs } from './api.ts';
-import { withExchangesReported } from './exchanges.ts';
+import { withExchangesRecorded } from './exchanges.ts';
 
 export const clientPort = 4222;
 export const streamName = 'ftest';
@@ -74,8 +74,7 @@ export const clientFactory =
   ({ endpoint, options }: ClientSetting): SystemClient => {
     /** Those of the op in flight. */
     let exchanges: ClientExchange[] = [];
-    const open = async (): Promise<NatsConnection> =>
-      withExchangesReported(await connect(endpoint), (exchange) => exchanges.push(exchange));
+    const open = async (): Promise<NatsConnection> => withExchangesRecorded(await connect(endpoint), () => exchanges);
     return reconnectingClient(
       { open, isOpen: (each) => !each.isClosed(), close: (each) => void each.close() },
       async (op, connection) => {

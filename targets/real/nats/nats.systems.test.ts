@@ -64,11 +64,11 @@ describe.skipIf(!isInstalled)('nats clients', () => {
 
   test('read the added elements in stream order', async () => {
     const [one, two] = [open(), open()];
-    expect(await one('read')).toEqual({ type: 'ok', value: [] });
-    for (const element of [1, 'ü', 2]) expect(await one('add', element)).toEqual({ type: 'ok' });
-    expect(await two('add', 3, 'a.b')).toEqual({ type: 'ok' });
-    expect(await two('read')).toEqual({ type: 'ok', value: [1, 'ü', 2] });
-    expect(await two('read', null, 'a.b')).toEqual({ type: 'ok', value: [3] });
+    expect(await one('read')).toMatchObject({ type: 'ok', value: [] });
+    for (const element of [1, 'ü', 2]) expect(await one('add', element)).toMatchObject({ type: 'ok' });
+    expect(await two('add', 3, 'a.b')).toMatchObject({ type: 'ok' });
+    expect(await two('read')).toMatchObject({ type: 'ok', value: [1, 'ü', 2] });
+    expect(await two('read', null, 'a.b')).toMatchObject({ type: 'ok', value: [3] });
   });
 
   test('deliver an element through the durable consumer, which is then empty', async () => {
@@ -80,10 +80,19 @@ describe.skipIf(!isInstalled)('nats clients', () => {
     expect(delivered).toContain('job');
   });
 
+  test('quote the replies that show a missing message', async () => {
+    const { exchanges } = await open('work-queue')('dequeue');
+    expect(exchanges[0]).toEqual({
+      request: '$JS.API.CONSUMER.MSG.NEXT.ftest.workers {"batch":1,"no_wait":true}',
+      reply: '404 No Messages',
+    });
+    expect(exchanges.map(({ reply }) => reply).join()).toContain('"num_pending":0');
+  });
+
   test('implement registers with conditional updates', async () => {
     await nats.setUpService('register', [endpoint], options);
     const invoke = open('register');
-    expect(await invoke('read', null, 'x')).toEqual({ type: 'ok', value: null });
+    expect(await invoke('read', null, 'x')).toMatchObject({ type: 'ok', value: null });
     await invoke('write', 0, 'x');
     const outcomes = await Promise.all([1, 2, 3].map((to) => open('register')('cas', [0, to], 'x')));
     const winners = outcomes.flatMap(({ type }, i) => (type === 'ok' ? [i + 1] : []));

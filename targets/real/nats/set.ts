@@ -13,7 +13,7 @@ async function read(jetstream: JetStreamClient, op: ServiceOp): Promise<Outcome>
   }
   await consumer.delete();
   if (found.length < count) throw new Error(`${count - found.length} of ${count} messages were not delivered`);
-  // The messages arrive on a subscription, which the connection does not report.
+  // The messages arrive on a subscription, which the connection does not record.
   const exchanges = count === 0 ? [] : [{ request: `fetch ${count} messages`, reply: JSON.stringify(found) }];
   return { type: 'ok', value: found, exchanges };
 }
