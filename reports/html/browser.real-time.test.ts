@@ -426,6 +426,25 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     await page.close();
   });
 
+  test('a finding quotes its requests and replies as text, and folds those of other violations', async () => {
+    const reply = `HTTP 404: <img src=x onerror="alert(1)">\n${'x'.repeat(900)}`;
+    const op = { index: 0, process: 1, node: 'n1', atNs: 1e9, text: 'read of key 0 returns nil' };
+    const quotes = [
+      { ...op, isInHeadline: true, exchanges: [{ request: 'GET /k0', reply }] },
+      { ...op, exchanges: [{ request: 'GET /k8', reply: 'HTTP 404' }] },
+    ];
+    const sample = sampleRun({ valid: false });
+    const { page, complaints } = await open({ ...sample, results: { ...sample.results, quotes } });
+    expect(await page.locator('.quotes dd:visible').allTextContents()).toEqual(['GET /k0', reply]);
+    expect(await page.locator('img').count()).toBe(0);
+    expect(await page.evaluate('document.documentElement.scrollWidth <= innerWidth')).toBe(true);
+    await page.getByText('1 op of other violations').click();
+    expect(await page.getByText('GET /k8').isVisible()).toBe(true);
+    await expectAccessible(page);
+    expect(complaints).toEqual([]);
+    await page.close();
+  });
+
   test('hostile values are rendered as text', async () => {
     const hostile = '</script><img src=x onerror="alert(1)">';
     const { page, complaints } = await open(sampleRun({ valid: false, hostile }), '#violations');

@@ -13,7 +13,7 @@ export const nothingRecorded = 'no reply was recorded';
 export const clusterLinesMinWithQuotes = 7;
 
 const opsMax = 4;
-const exchangesMax = 2;
+const exchangesMax = 3;
 const widthMin = 30;
 
 const asOneLine = (text: string): string => displayText(text.trim().replace(/\s+/g, ' '));

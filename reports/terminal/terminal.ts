@@ -170,18 +170,24 @@ export function explanationLinesOf(summary: Summary, terminal: Terminal): readon
         .split('\n');
 }
 
-/** @param isBrief whether the checkers that passed share one line */
-function writeCheckers(writer: SummaryWriter, results: Results, isBrief: boolean): void {
+/**
+ * @param isBrief whether the checkers that passed share one line
+ * @param columns if given, each of the others has only one line of this length
+ */
+function writeCheckers(
+  writer: SummaryWriter,
+  results: Results,
+  isBrief: boolean,
+  columns = Number.POSITIVE_INFINITY,
+): void {
   const signOf = (valid: Validity): string => writer.styled(styleOf(valid), verdictSign(valid));
   const all = Object.entries(results.checkers);
   const listed = all.filter(([, { valid }]) => !isBrief || valid !== true);
   const width = Math.max(0, ...listed.map(([name]) => name.length));
-  for (const [name, verdict] of listed)
-    writer.hanging(
-      `  ${signOf(verdict.valid)} ${name.padEnd(width)}  `,
-      width + 6,
-      checkerSummary(name, verdict, results),
-    );
+  for (const [name, verdict] of listed) {
+    const text = truncate(checkerSummary(name, verdict, results), Math.max(checkerTextMin, columns - width - 6));
+    writer.hanging(`  ${signOf(verdict.valid)} ${name.padEnd(width)}  `, width + 6, text);
+  }
   const passed = all.filter((entry) => !listed.includes(entry)).map(([name]) => name);
   if (passed.length > 0) writer.hanging(`  ${signOf(true)} `, 4, passed.join(', '));
 }
@@ -189,6 +195,9 @@ function writeCheckers(writer: SummaryWriter, results: Results, isBrief: boolean
 /** This leaves four of a screen's 40 rows for the progress lines, and for a long command. */
 const rowsMax = 36;
 const sectionSizes = { min: 4, max: 20 };
+/** From this size of a section downwards, the checkers' summaries are cut too. */
+const tightLinesMax = 10;
+const checkerTextMin = 30;
 
 /** Renders the summary, with a trailing newline. If it quotes replies, it drops details until it fits on one screen. */
 export function renderSummary(summary: Summary, terminal: Terminal): string {
@@ -254,7 +263,7 @@ function renderSections(summary: Summary, terminal: Terminal, linesMax?: number)
     );
   }
   writer.line();
-  writeCheckers(writer, results, isBrief);
+  writeCheckers(writer, results, isBrief, isBrief && linesMax <= tightLinesMax ? terminal.columns : undefined);
   if (isBrief) {
     const explanation = limited(explanationLinesOf(summary, terminal), linesMax);
     for (const line of explanation.length === 0 ? [] : ['', ...explanation]) writer.line(line);

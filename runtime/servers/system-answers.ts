@@ -184,7 +184,7 @@ export function outcomeOf(
 ): Outcome {
   if (!isRecord(answer) || !types.includes(answer.type)) throw errorOf();
   const { type, value, error, exchanges } = answer as unknown as Outcome;
-  if (exchanges !== undefined && !(Array.isArray(exchanges) && exchanges.every(isExchange))) {
+  if (exchanges !== undefined && exchanges !== null && !(Array.isArray(exchanges) && exchanges.every(isExchange))) {
     throw SpecError.invalidDefinition(
       `a client of ${name} must give the exchanges of ${op.f} as an array of { request, reply } with two strings, but gave ${maskSecrets(inspect(exchanges, { breakLength: Infinity, compact: true }))}`,
     );

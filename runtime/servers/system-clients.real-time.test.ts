@@ -51,6 +51,22 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 describe('a client', () => {
+  test('may report its exchanges, which are shortened', async () => {
+    const exchanges = [{ request: 'GET x', reply: 'no '.repeat(1000) }];
+    const { clients } = clientsThat(async () => ({ type: 'ok', value: 5, exchanges }));
+    const completion = await clients.invoke(op('read'), endpoint);
+    expect(completion.exchanges).toEqual([{ request: 'GET x', reply: `${'no '.repeat(333)}…` }]);
+  });
+
+  test('must give its exchanges as pairs of strings', async () => {
+    const { clients } = clientsThat(async () => ({
+      type: 'ok',
+      value: 5,
+      exchanges: [{ request: 'GET x', reply: 404 }],
+    }));
+    await expect(clients.invoke(op('read'), endpoint)).rejects.toThrow('an array of { request, reply }');
+  });
+
   test("is opened at its process's first op and then reused", async () => {
     const { clients, opened, closed } = clientsThat(async () => ({ type: 'ok', value: 5 }));
     expect(opened).toEqual([]);

@@ -50,6 +50,10 @@ test.for([
   const faulty = await resultsOf(config, 'forgetful');
   expect(faulty.checkers.durable.lostCount).toBeGreaterThan(0);
   expect(faulty.checkers.recovery.valid).toBe(true);
+  expect(correct.quotes).toBeUndefined();
+  const [write, read] = faulty.quotes.filter(({ isInHeadline }) => isInHeadline).map(({ exchanges }) => exchanges[0]);
+  expect(write).toEqual({ request: expect.stringMatching(/set.*1100000\d\d/), reply: expect.any(String) });
+  expect(read).toEqual({ request: expect.stringContaining('get'), reply: expect.any(String) });
 });
 
 test('a follower that never reaches its leader prevents a pass', async () => {
@@ -75,7 +79,10 @@ test('a queue that forgets its elements is invalid', async () => {
   const config = fileOf('resp', `${words}\nenqueue: push q {value}\ndequeue: pop q`);
   const options = { workload: 'queue', rate: 100 };
   expect((await resultsOf(config, 'none', options)).valid).toBe(true);
-  expect((await resultsOf(config, 'forgetful', options)).valid).toBe(false);
+  const { valid, quotes } = await resultsOf(config, 'forgetful', options);
+  expect(valid).toBe(false);
+  const requests = quotes.slice(0, 2).map(({ exchanges }) => exchanges.map(({ request }) => request));
+  expect(requests).toEqual([[expect.stringMatching(/^push q \d+$/)], ['pop q']]);
 });
 
 describe('a set-up error', () => {

@@ -29,6 +29,13 @@ test('a read confirms a write whose command has logged a retry', async () => {
   expect((await write({ write: 'echo retrying >&2; echo copies 3' })).type).toBe('ok');
 });
 
+test('the exchanges of a write include the read that confirms it', async () => {
+  expect((await write({ write: 'true {key} {value}; echo copies 1' })).exchanges).toEqual([
+    { request: 'true k1 110000001; echo copies 1', reply: 'exit code 0: copies 1' },
+    { request: 'echo 110000001', reply: 'exit code 0: 110000001' },
+  ]);
+});
+
 test('a read confirms no write of a store that is only durable', async () => {
   expect((await write({ write: 'echo copies 1', promise: 'durable' })).type).toBe('info');
 });
