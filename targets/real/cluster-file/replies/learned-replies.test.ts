@@ -37,7 +37,7 @@ async function clusterWith(replyOf, settings = {}) {
 
 test("a node's own reply for a missing key is learned", async () => {
   const { read } = await clusterWith(({ node, usual }) => (usual[0] === 404 ? [404, `${node} lacks it`] : usual));
-  expect(await read()).toEqual({ type: 'ok', value: null });
+  expect(await read()).toMatchObject({ type: 'ok', value: null });
 });
 
 test.each([
@@ -74,7 +74,7 @@ test.each([
     settings,
   );
   await write();
-  expect(await read()).toEqual(outcome);
+  expect(await read()).toEqual({ ...outcome, exchanges: expect.any(Array) });
 });
 
 test('a command that is the same for every node is refused', async () => {
