@@ -5,7 +5,6 @@ import { expect, test } from 'vitest';
 import { ftest, temporaryFolder } from '../../cli/testing/ftest.ts';
 
 const server = fileURLToPath(new URL('testing/standby-store.cjs', import.meta.url));
-const library = new URL('../../dist/index.js', import.meta.url).href;
 const cwd = temporaryFolder();
 const never = 1e6;
 
@@ -62,7 +61,7 @@ test('a store that promises nothing after a crash gets no control', async () => 
 
 test('the control exposes a client that answers reads from its own cache', async () => {
   const config = `
-    import { clusterNodes, defineTarget } from ${JSON.stringify(library)};
+    import { clusterNodes, defineTarget } from 'ftest';
     const caches = new WeakMap();
     const target = defineTarget({
       name: 'cached',
