@@ -3,6 +3,7 @@
 import { benchCheckpoints } from './checkpoints.ts';
 import { benchClusterSpeed } from './cluster-speed.ts';
 import { benchCommands } from './commands.ts';
+import { benchClusters, benchClusterTruth } from './generated-clusters/measure.ts';
 import { benchPrograms } from './programs.ts';
 import { benchRaceScaling } from './race-scaling.ts';
 import { benchRaces, benchRaceTruth } from './race-services/measure.ts';
@@ -18,6 +19,8 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   throughput: benchThroughput,
   checkpoints: benchCheckpoints,
   'cluster-speed': benchClusterSpeed,
+  clusters: benchClusters,
+  'cluster-truth': benchClusterTruth,
   viewer: benchViewer,
   races: benchRaces,
   'race-scaling': benchRaceScaling,
