@@ -50,6 +50,8 @@ export class Raft implements Replica<Message> {
   #term = 0;
   #votedFor: string | undefined;
   #commitIndex = 0;
+  /** The latest configuration applies, even if it is not committed. */
+  #configurationIndex = 0;
   #electionTimer: NodeJS.Timeout | undefined;
   #mayCampaign = true;
 
@@ -60,7 +62,7 @@ export class Raft implements Replica<Message> {
     const founders = [id, ...peers.map((peer) => peer.id)].filter((each) => !lateNodesOf(design).includes(each));
     this.#log = [{ term: 0, voters: founders }];
     for (const record of file.recovered as StoredRecord[]) {
-      if ('entry' in record) this.#log.splice(record.index, Infinity, record.entry);
+      if ('entry' in record) this.#replaceEntries(record.index, [record.entry]);
       else [this.#term, this.#votedFor] = [record.term, record.votedFor];
     }
     this.#recoveredIndex = this.#lastIndex;
@@ -122,11 +124,6 @@ export class Raft implements Replica<Message> {
     return this.leader === this.#node.id;
   }
 
-  /** The latest configuration applies, even if it is not committed. */
-  get #configurationIndex(): number {
-    return this.#log.findLastIndex((entry) => entry.voters);
-  }
-
   get #voters(): readonly string[] {
     return this.#log[this.#configurationIndex]!.voters!;
   }
@@ -138,7 +135,13 @@ export class Raft implements Replica<Message> {
 
   #storeEntries(from: number, entries: readonly Entry[]): void {
     this.#node.file.append(entries.map((entry, at) => ({ index: from + at, entry })));
+    this.#replaceEntries(from, entries);
+  }
+
+  #replaceEntries(from: number, entries: readonly Entry[]): void {
     this.#log.splice(from, Infinity, ...entries);
+    if (from <= this.#configurationIndex || entries.some((entry) => entry.voters))
+      this.#configurationIndex = this.#log.findLastIndex((entry) => entry.voters);
   }
 
   #observeTerm(term: number): void {
