@@ -16,6 +16,7 @@ const options = {
   count: { type: 'string', default: '100' },
   rounds: { type: 'string', default: '1' },
   jobs: { type: 'string', default: '1' },
+  limit: { type: 'string', default: '600' },
   build: { type: 'string' },
   store: { type: 'string', default: 'store/generated-clusters' },
 } as const;
@@ -39,7 +40,16 @@ function readArguments(args: readonly string[]) {
   );
   if (designs.length === 0) throw new RangeError(`no cluster matches ${positionals.join(' ')}`);
   const [build, store] = [values.build && resolve(values.build), resolve(values.store)];
-  return { designs, seed, count, rounds: numberOf('rounds'), jobs: numberOf('jobs'), build, store };
+  return {
+    designs,
+    seed,
+    count,
+    rounds: numberOf('rounds'),
+    jobs: numberOf('jobs'),
+    limitS: numberOf('limit'),
+    build,
+    store,
+  };
 }
 
 const describe = (design: Design): string => `seed ${design.seed}: ${traitsOf(design).join(' ')}`;
@@ -73,13 +83,13 @@ export async function benchClusterTruth(args: readonly string[]): Promise<void> 
 }
 
 export async function benchClusters(args: readonly string[]): Promise<void> {
-  const { designs, seed, count, rounds, jobs, build, store } = readArguments(args);
+  const { designs, seed, count, rounds, jobs, limitS, build, store } = readArguments(args);
   const resultsPath = join(store, `results-${seed}-${count}.jsonl`);
   await mkdir(store, { recursive: true });
   await writeFile(resultsPath, '');
   const all: Graded[] = [];
   await forEachInJobs(designs, jobs, async (design) => {
-    const result = await searchCluster(design, { folder: join(store, String(design.seed)), rounds, build });
+    const result = await searchCluster(design, { folder: join(store, String(design.seed)), rounds, limitS, build });
     const grade = gradeSearch(design, result);
     all.push({ design, grade });
     await appendFile(resultsPath, `${JSON.stringify({ seed: design.seed, grade, ...result, design })}\n`);

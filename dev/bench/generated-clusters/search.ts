@@ -12,6 +12,8 @@ export interface SearchOptions {
   /** The folder for the project, which also gets ftest's output as results.json and stderr.txt. */
   readonly folder: string;
   readonly rounds: number;
+  /** The wall time after which the search is killed. */
+  readonly limitS?: number;
   /** A built checkout of ftest. */
   readonly build?: string | undefined;
 }
@@ -25,20 +27,17 @@ export interface SearchResult {
   readonly wallS: number;
 }
 
-/** Only a search that hangs comes near this limit. */
-const roundMsMax = 20 * 60_000;
-
 export async function searchCluster(design: Design, options: SearchOptions): Promise<SearchResult> {
-  const { folder, rounds, build = root } = options;
+  const { folder, rounds, limitS = 600, build = root } = options;
   await writeProject(design, folder);
   const program = join(build, 'dist/cli/main.cjs');
-  const inProject = execa({ cwd: folder, reject: false, timeout: rounds * roundMsMax });
+  const inProject = execa({ cwd: folder, reject: false, timeout: 1000 * limitS, killSignal: 'SIGKILL' });
   const { exitCode, timedOut, stdout, stderr, durationMs } =
     await inProject`${process.execPath} ${program} explore --seed 1 --workers 1 --rounds ${rounds} --shrink-for 0.001 --json`;
   await writeFile(join(folder, 'results.json'), stdout);
   await writeFile(join(folder, 'stderr.txt'), stderr);
   const wallS = Math.round(durationMs / 100) / 10;
-  if (timedOut) return { exitCode: undefined, message: 'the search did not end', runs: 0, wallS };
+  if (timedOut) return { exitCode: undefined, message: `the search did not end in ${limitS} s`, runs: 0, wallS };
   if (exitCode === undefined || exitCode > 2)
     return { exitCode, message: stderr.replace(/^exploring .*\n/, ''), runs: 0, wallS };
   const { findings, reason, runs }: ExploreResults = JSON.parse(stdout);
