@@ -16,6 +16,7 @@ const toleratesAnyLoss = ({ topology }: Design): boolean => topology === 'electi
 
 const lostData = /\b(lost|missing|differ|diverge|final read)/i;
 const wrongRead = /\b(stale|read)/i;
+const unformed = /\b(join|formed|replicat|no data|not reach)/i;
 const exit = /\b(exit|crash|failed start)/i;
 
 export const bugs = {
@@ -52,12 +53,12 @@ export const bugs = {
   'never-joins': {
     fits: (design) =>
       lateNodesOf(design).length > 0 && (design.topology !== 'quorum' || design.formation === 'last-node-joins'),
-    symptom: /\b(join|formed|replicat|n[2-5]\b)/i,
+    symptom: unformed,
   },
   /** Each node forms a cluster of its own. */
   'separate-clusters': {
     fits: (design) => toleratesAnyLoss(design) && isLinearizableStore(design) && design.formation === 'immediate',
-    symptom: /\b(join|formed|replicat|each other|n[2-5]\b)/i,
+    symptom: unformed,
   },
   /** The log is never synced. */
   'no-fsync': { fits: ({ survives }) => survives === 'power-failures', symptom: lostData },
@@ -79,7 +80,7 @@ export const bugs = {
     symptom: /\b(delete|read)/i,
   },
   /** A compare-and-set only checks that the key exists. */
-  'unchecked-cas': { fits: (design) => design.hasCas && isLinearizableStore(design), symptom: /\bcas\b/i },
+  'unchecked-cas': { fits: (design) => design.hasCas && isLinearizableStore(design), symptom: /\b(cas\b|compare)/i },
 } satisfies Record<string, Bug>;
 
 export type BugName = keyof typeof bugs;

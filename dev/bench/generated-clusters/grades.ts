@@ -4,7 +4,7 @@ import { bugs } from './bugs.ts';
 import type { Design } from './design.ts';
 import type { SearchResult } from './search.ts';
 
-/** `flagged vaguely` is an unknown verdict or a refusal whose message has no word of the bug's symptom. */
+/** `flagged vaguely` is an unknown verdict or a refusal whose first line has no word of the bug's symptom. */
 export const gradesOfBuggy = ['found', 'flagged', 'flagged vaguely', 'SILENT PASS', 'ftest failed'] as const;
 export const gradesOfCorrect = ['valid', 'unknown', 'refused', 'FALSE ALARM', 'ftest failed'] as const;
 
@@ -20,7 +20,7 @@ export function gradeSearch({ bug }: Design, { exitCode, message }: Pick<SearchR
       return bug ? 'found' : 'FALSE ALARM';
     case 2:
     case 254:
-      if (bug) return bugs[bug].symptom.test(message) ? 'flagged' : 'flagged vaguely';
+      if (bug) return bugs[bug].symptom.test(message.split('\n')[0]!) ? 'flagged' : 'flagged vaguely';
       return exitCode === 2 ? 'unknown' : 'refused';
     default:
       return 'ftest failed';

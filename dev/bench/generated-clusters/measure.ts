@@ -4,7 +4,7 @@ import { appendFile, mkdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { groupBy } from '../../../checkers/group-by.ts';
-import { childCpuSeconds } from '../cpu-time.ts';
+import { treeCpuSeconds } from '../cpu-time.ts';
 import type { Design } from './design.ts';
 import { generateDesign, traitsOf } from './generate.ts';
 import { type Grade, gradeSearch, gradesOfBuggy, gradesOfCorrect, meetsGoal } from './grades.ts';
@@ -99,7 +99,7 @@ export async function benchClusters(args: readonly string[]): Promise<void> {
   const [buggy, correct] = [all.filter(({ design }) => design.bug), all.filter(({ design }) => !design.bug)];
   printTable(buggy, gradesOfBuggy, ({ bug }) => bug!);
   printTable(correct, gradesOfCorrect, ({ topology }) => topology);
-  console.log(`${all.length} searches took ${Math.round(childCpuSeconds())} CPU seconds. Results: ${resultsPath}`);
+  console.log(`${all.length} searches took ${Math.round(treeCpuSeconds())} CPU seconds. Results: ${resultsPath}`);
   if (!meetsGoal(all.map(({ grade }) => grade))) process.exitCode = 1;
 }
 

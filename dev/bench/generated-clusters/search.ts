@@ -39,7 +39,7 @@ export async function searchCluster(design: Design, options: SearchOptions): Pro
   const wallS = Math.round(durationMs / 100) / 10;
   if (timedOut) return { exitCode: undefined, message: `the search did not end in ${limitS} s`, runs: 0, wallS };
   if (exitCode === undefined || exitCode > 2)
-    return { exitCode, message: stderr.replace(/^exploring .*\n/, ''), runs: 0, wallS };
+    return { exitCode, message: /^ftest: .*/ms.exec(stderr)?.[0] ?? stderr, runs: 0, wallS };
   const { findings, reason, runs }: ExploreResults = JSON.parse(stdout);
   const violation = findings[0]?.violation;
   return { exitCode, message: violation ? `${violation.checker}: ${violation.reason}` : (reason ?? ''), runs, wallS };
