@@ -25,6 +25,18 @@ test('gaps are merged by their code and reason, and listed in the order of the c
   ]);
 });
 
+test('an allowance counts each pair once, and keeps its first example', () => {
+  const useIn = (pair, quotation) => ({ pair, quote: () => quotation });
+  const ofTest = new Gaps()
+    .allow('ignored', ['a'], useIn('GET /a twice', undefined))
+    .allow('ignored', ['a'], useIn('GET /b twice', 'a is 1'))
+    .allow('ignored', ['b'], useIn('GET /b twice', 'b is 2'))
+    .allow('ignored', [], useIn('GET /c twice', 'c is 3'));
+  expect(new Gaps([...ofTest.all, ...ofTest.all]).all).toMatchObject([
+    { subjects: ['a', 'b'], count: 4, example: 'In GET /b twice, a is 1.' },
+  ]);
+});
+
 test('a warning names at most four subjects, and a routine gap has none', () => {
   const gaps = new Gaps().add('files', 'abcd', 'few').add('files', 'abcdef', 'many').add('ignored', ['a']);
   expect(warningsOf(gaps.all)).toEqual(['Few: a; b; c; d.', 'Many: a; b; c; d; and 2 more.']);

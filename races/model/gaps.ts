@@ -202,6 +202,10 @@ export const gapKinds = {
     reason: 'the order of these arrays varies between serial runs, and was not compared',
     remedy: 'If it matters, make it depend only on the requests.',
   },
+  'random-totals': {
+    reason: 'these totals vary between serial runs, so they were compared only with the amounts of their own run',
+    remedy: useAudit,
+  },
   'varying-replies': {
     reason: 'the replies to these requests vary between serial runs, so they were only partly compared',
     remedy: 'To check them, write a scenario.',
@@ -217,6 +221,14 @@ export const gapKinds = {
   'retry-requested': {
     reason: 'these requests were refused only in a race, with a reply that may ask for a retry',
     remedy: 'Make sure that their clients retry.',
+  },
+  'hidden-refusals': {
+    reason: 'these requests had no effect despite their status, and their replies were taken for refusals',
+    remedy: "If they are refusals, declare the target's isRefusal. Otherwise add --strict.",
+  },
+  'skipped-runs': {
+    reason: 'these periodic jobs ended without their work in a race, which was allowed because they run again',
+    remedy: 'If no run may be skipped, add an audit.',
   },
   'counted-attempts': {
     reason: 'a refused or interrupted request still counts here, as in a rate limiter',
@@ -247,32 +259,76 @@ export const gapKinds = {
 /** Identifies a kind of gap. Later versions may add codes. */
 export type GapCode = keyof typeof gapKinds;
 
-/** Something that a search has not raced, or not compared. */
+/** Something that a search has not raced, or not compared. The `count` of an allowance is the number of pairs that used it. */
 export type RaceGap = EvidenceGap<GapCode>;
+
+/** One use of a rule in allowances.ts. */
+export interface AllowanceUse {
+  /** The name of the pair whose comparison has used the rule. */
+  readonly pair: string;
+  /** Returns the data or the reply that was excused. It is called only until the gap has an example. */
+  readonly quote: () => string | undefined;
+}
+
+interface Entry {
+  readonly subjects: Set<string>;
+  readonly pairs: Set<string>;
+  /** The count of the gaps that were merged into it. */
+  mergedCount: number;
+  example?: string | undefined;
+}
 
 /** Collects gaps, and merges those with the same reason. */
 export class Gaps {
-  readonly #subjects = new Map<GapCode, Map<string, Set<string>>>();
+  readonly #entries = new Map<GapCode, Map<string, Entry>>();
 
   constructor(gaps: readonly RaceGap[] = []) {
-    for (const { code, subjects, reason } of gaps) this.add(code, subjects, reason);
+    for (const { code, subjects, reason, count = 0, example } of gaps) {
+      const entry = this.#entryWith(code, subjects, reason);
+      if (entry === undefined) continue;
+      entry.mergedCount += count;
+      entry.example ??= example;
+    }
   }
 
   /** Adds nothing if there are no subjects. */
   add(code: GapCode, subjects: Iterable<string>, reason: string = gapKinds[code].reason): this {
-    const byReason = getOrInsert(this.#subjects, code, () => new Map<string, Set<string>>());
-    for (const subject of subjects) getOrInsert(byReason, reason, () => new Set()).add(subject);
+    this.#entryWith(code, [...subjects], reason);
     return this;
+  }
+
+  /** Like `add`, but also counts the pair, and keeps the first example. */
+  allow(code: GapCode, subjects: Iterable<string>, use: AllowanceUse, reason: string = gapKinds[code].reason): this {
+    const entry = this.#entryWith(code, [...subjects], reason);
+    if (entry === undefined) return this;
+    entry.pairs.add(use.pair);
+    const quotation = entry.example === undefined ? use.quote() : undefined;
+    if (quotation !== undefined) entry.example = `In ${use.pair}, ${quotation}.`;
+    return this;
+  }
+
+  #entryWith(code: GapCode, subjects: readonly string[], reason: string): Entry | undefined {
+    if (subjects.length === 0) return undefined;
+    const byReason = getOrInsert(this.#entries, code, () => new Map<string, Entry>());
+    const entry = getOrInsert(
+      byReason,
+      reason,
+      (): Entry => ({ subjects: new Set(), pairs: new Set(), mergedCount: 0 }),
+    );
+    for (const subject of subjects) entry.subjects.add(subject);
+    return entry;
   }
 
   /** In the order of `gapKinds`. */
   get all(): readonly RaceGap[] {
     return (Object.keys(gapKinds) as GapCode[]).flatMap((code) =>
-      [...(this.#subjects.get(code) ?? [])].map(([reason, subjects]) => ({
+      [...(this.#entries.get(code) ?? [])].map(([reason, { subjects, pairs, mergedCount, example }]) => ({
         code,
         subjects: [...subjects],
         reason,
         remedy: gapKinds[code].remedy,
+        ...(mergedCount + pairs.size > 0 && { count: mergedCount + pairs.size }),
+        ...(example !== undefined && { example }),
       })),
     );
   }

@@ -1,9 +1,13 @@
 /** The data that the rules of a comparison leave out. */
 
-import type { Gaps } from '../model/gaps.ts';
+import type { GapCode, Gaps } from '../model/gaps.ts';
 import { isEveryRow, placesOfRows } from '../serial/background-rows.ts';
+import { withReplies } from '../serial/compare.ts';
 import type { DataRules } from '../serial/generated-values.ts';
-import { isWithin, replyTable } from '../serial/outcome.ts';
+import { isWithin, type Outcome, replyTable } from '../serial/outcome.ts';
+import { allowedWrite, firstChangeIn } from './allowed-differences.ts';
+import type { Pair } from './pairs.ts';
+import type { RecordedTest } from './recorded-test.ts';
 import type { TestRequest } from './test-requests.ts';
 
 const displayPaths = (paths: Iterable<string>): readonly string[] =>
@@ -11,18 +15,34 @@ const displayPaths = (paths: Iterable<string>): readonly string[] =>
     .map((path) => path.replaceAll('"', ''))
     .sort((a, b) => Number(a.startsWith(replyTable)) - Number(b.startsWith(replyTable)));
 
-export function noteBlindSpots(gaps: Gaps, { generated, unordered, background, balances }: DataRules): void {
+const someRows = ' (some rows)';
+
+function blindSpotsOf(rules: DataRules): readonly (readonly [GapCode, readonly string[]])[] {
+  const { generated, unordered, background, balances } = rules;
   const totals = balances.map(({ table, column }) => `${table}.${column}`);
-  gaps.add(
-    'generated-values',
-    displayPaths(generated.keys()).filter((path) => !totals.includes(path)),
+  const ofBackground = background.flatMap((rows) =>
+    placesOfRows(rows).map((place) => (isEveryRow(rows) ? place : place + someRows)),
   );
-  gaps.add('array-order', displayPaths(unordered));
-  for (const rows of background)
-    gaps.add(
-      'background-data',
-      placesOfRows(rows).map((place) => (isEveryRow(rows) ? place : `${place} (some rows)`)),
-    );
+  return [
+    ['generated-values', displayPaths(generated.keys()).filter((path) => !totals.includes(path))],
+    ['random-totals', totals],
+    ['array-order', displayPaths(unordered)],
+    ['background-data', ofBackground],
+  ];
+}
+
+export function noteBlindSpots(gaps: Gaps, rules: DataRules): void {
+  for (const [code, subjects] of blindSpotsOf(rules)) gaps.add(code, subjects);
+}
+
+/** Counts a pair for each gap whose data its serial run has written. */
+export function noteUncomparedWrites(test: RecordedTest, pair: Pair, rules: DataRules, run: Outcome): void {
+  const { changes } = withReplies(run);
+  for (const [code, subjects] of [...blindSpotsOf(rules), ['ignored', test.rules.ignored] as const]) {
+    const placeOf = (subject: string): string => subject.replace(someRows, '');
+    const written = subjects.filter((subject) => firstChangeIn(changes, [placeOf(subject)]));
+    test.gaps.allow(code, written, allowedWrite(pair, changes, written.map(placeOf)));
+  }
 }
 
 /** Returns the columns of new rows that their request has also selected. A new value may be computed from that of an earlier row. */

@@ -11,6 +11,7 @@ import { sharesDifference } from '../serial/differences.ts';
 import { type DataRules, ignoring } from '../serial/generated-values.ts';
 import { withoutOrder } from '../serial/learning.ts';
 import { isAboutData, placesOf, replyTable } from '../serial/outcome.ts';
+import { allowedWrite } from './allowed-differences.ts';
 import { withoutBlindSpots } from './blind-spots.ts';
 import { differingCallsOf } from './differing-calls.ts';
 import { laterFailureOf, type ProbedRun } from './later-failure.ts';
@@ -79,7 +80,8 @@ export class Comparison {
     this.hasShutOut ||= run.wasShutOut;
     this.hasQueued ||= run.wasQueued === true && order.copies === 1;
     if (run.wasLockedOut) this.lockedOutIn.add(order);
-    this.#test.gaps.add('short-lived-keys', allowances.expiringKeys.rule([run]));
+    const briefKeys = [...allowances.expiringKeys.rule([run])];
+    this.#test.gaps.allow('short-lived-keys', briefKeys, allowedWrite(this.#pair, run.changes, briefKeys));
     const suspect = await this.#examine(run, order);
     if (this.#scriptOf(order).type !== 'race') return suspect ?? 'passed';
     if (suspect === undefined || !isAboutData(suspect)) await this.#noteHiddenPlaces(run, order);
@@ -228,7 +230,8 @@ export class Comparison {
     this.#restart ??= this.#serial.perform({ type: 'restart' }, 'main', { isPatient: true });
     const restart = await this.#restart;
     this.#startUpPlaces = allowances.restartData.rule(restart, this.#serial.rules);
-    this.#test.gaps.add('restart-data', this.#startUpPlaces);
+    const use = allowedWrite(this.#pair, restart.changes, this.#startUpPlaces);
+    this.#test.gaps.allow('restart-data', this.#startUpPlaces, use);
   }
 
   async #noteHiddenPlaces(run: Run, order: RaceOrder): Promise<void> {

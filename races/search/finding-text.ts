@@ -5,16 +5,16 @@ import { shownStep } from '../../application/causes/step-details.ts';
 import { CredentialFinder } from '../../application/credentials/credential-finder.ts';
 import type { Reply } from '../../application/http/http-messages.ts';
 import { keyPatternOf } from '../../application/statements/redis-footprint.ts';
-import { secrecyOf } from '../../harness/secrets/credential-names.ts';
 import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
-import { couldBeSecret, maskCredentials, secretMask, withCredentialsMasked } from '../../harness/secrets/secrets.ts';
+import { maskCredentials, withCredentialsMasked } from '../../harness/secrets/secrets.ts';
 import { truncate } from '../../history/display.ts';
 import { forms } from '../model/forms.ts';
 import type { LaterFailure, RaceFinding } from '../model/results.ts';
-import { type Row, replyTable, type TableDifference } from '../serial/outcome.ts';
+import { replyTable, type TableDifference } from '../serial/outcome.ts';
 import type { Suspect } from './comparison.ts';
 import { describeTable } from './difference-text.ts';
 import { headlineOf } from './headline.ts';
+import { maskedTable } from './masked-rows.ts';
 import { symptomOf } from './symptom-of.ts';
 import type { Run } from './trials.ts';
 
@@ -91,28 +91,6 @@ function registerCredentialsIn(differences: readonly TableDifference[]): void {
     for (const row of rows.flatMap(({ before, actual, serial }) => [before, actual, serial]))
       finder.addRow(table, row ?? {});
   registerCredentials(finder.values);
-}
-
-/** The table of sessions or tokens often keeps its secret in a column with a plain name. */
-function maskedTable(difference: TableDifference): TableDifference {
-  const hasSecrets = /token|session|verification|api_?key/i.test(difference.table);
-  const isSecret = (column: string, value: unknown): boolean =>
-    hasSecrets &&
-    /^(?:key|sid|value|identifier)$/.test(column) &&
-    secrecyOf(column) !== 'shown' &&
-    couldBeSecret(String(value));
-  const mask = (row: Row | null): Row | null =>
-    row &&
-    Object.fromEntries(
-      Object.entries(row).map(([column, value]) => [column, isSecret(column, value) ? secretMask : value]),
-    );
-  const rows = difference.rows.map((row) => ({
-    ...row,
-    before: mask(row.before),
-    actual: mask(row.actual),
-    serial: mask(row.serial),
-  }));
-  return withCredentialsMasked({ ...difference, rows }) as TableDifference;
 }
 
 /** A terminal cuts off a long word, and the end of a test's name matters most. */

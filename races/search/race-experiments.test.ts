@@ -3,6 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { crash, held, insert, stepsOf } from '../../application/causes/testing/built-steps.ts';
 import { inconclusive } from '../../harness/explanations/application-trace.ts';
+import { Gaps } from '../model/gaps.ts';
 import { exactRules } from '../serial/generated-values.ts';
 import { Comparison } from './comparison.ts';
 import { causeOfJobFault, causeOfRepetition } from './jobs/repetition-cause.ts';
@@ -33,7 +34,7 @@ function comparisonOf(perform, { runtime = 'sim', serialRun = runOf(['orders']),
   const request = { name: 'POST /orders', reply: ok };
   const recorded = {
     trials: { test: { spec: { runtime } } },
-    gaps: { add() {} },
+    gaps: new Gaps(),
     attemptCounters: [],
     sessionTables: [],
   };

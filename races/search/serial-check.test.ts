@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { expectGap, expectNoGap } from '../model/testing/expect-gap.ts';
 import { hiddenRefusalNote } from './declaration-hints.ts';
@@ -32,6 +33,7 @@ describe('a request without an effect', () => {
   test('differs only in its reply if it shows its form again instead of redirecting', async () => {
     const results = await search({ requests: [post('/deposits', () => optimisticDeposit(formAgain, redirect))] });
     expect(outcomeOf(results)).toBe('reply');
+    expectGap('hidden-refusals', results, 'POST /deposits (200)');
     expect(results.findings[0].details).toContainEqual(hiddenRefusalNote);
   });
 
@@ -92,6 +94,27 @@ test('two different requests may take effect in either order', async () => {
   expect(outcomeOf(await search({ requests: [setTo('open'), setTo('closed')] }), 'pair')).toBe('passed');
 });
 
+test('a total of random amounts is compared with the amounts of its own run', async () => {
+  const spin = post('/spins', function* ({ token }) {
+    const amount = 1 + (crc32(token) % 1000);
+    yield* insert('prizes', { amount });
+    yield* add('accounts', amount);
+  });
+  const results = await search({ requests: [spin] });
+  expect(outcomeOf(results)).toBe('passed');
+  expectGap('random-totals', results, 'accounts.value');
+});
+
+test('the example of an allowance has no credential', async () => {
+  const logIn = post('/login', function* ({ token }) {
+    yield* insert('tokens', { value: `zzzzzz-${token}`, password: `zzzzzz-${token}-1` });
+    yield* add('visits');
+  });
+  const { gaps } = await search({ requests: [logIn] });
+  expect(gaps.find(({ code }) => code === 'generated-values').example).toContain('tokens.');
+  expect(JSON.stringify(gaps)).not.toContain('zzzzzz');
+});
+
 describe('counted attempts', () => {
   const countedDeposit = (conflict, countAttempt = () => add('hits')) =>
     post('/deposits', function* () {
@@ -102,6 +125,10 @@ describe('counted attempts', () => {
   test('an expiring counter may count a refused or interrupted request', async () => {
     const results = await search({ requests: [countedDeposit(reply(409))], lifetimesMs });
     expectGap('counted-attempts', results, 'hits');
+    expect(results.gaps.find(({ code }) => code === 'counted-attempts')).toMatchObject({
+      count: 2,
+      example: expect.stringMatching(/^In POST \/deposits .*, hits has .*"value":2/),
+    });
     expect([outcomeOf(results), outcomeOf(results, 'crash')]).toEqual(['passed', 'passed']);
   });
 

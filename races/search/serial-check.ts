@@ -1,6 +1,7 @@
 /** Checks one run against the serial runs of its pair. A run that equals any of them passes, so the cheapest come first. */
 
 import { siteNamesOf } from '../../harness/recording/site-names.ts';
+import type { GapCode } from '../model/gaps.ts';
 import type { RaceFinding, RaceOrder } from '../model/results.ts';
 import type { Statement } from '../model/trial.ts';
 import { allowances } from '../serial/allowances/allowances.ts';
@@ -8,6 +9,7 @@ import type { UsualReplies } from '../serial/allowances/hidden-refusals.ts';
 import { type Anomaly, checkConcurrent, checkOnce, checkRepeated, checkRetried } from '../serial/compare.ts';
 import { type DataRules, ignoring } from '../serial/generated-values.ts';
 import { isAboutData } from '../serial/outcome.ts';
+import { allowedDifference, allowedReply, allowedWrite } from './allowed-differences.ts';
 import { hiddenRefusalNote, notificationNotes, withComplaintsRefused } from './declaration-hints.ts';
 import { checkInterruptedJob, checkSecondCopy, withSkippedJob } from './jobs/job-checks.ts';
 import type { Pair } from './pairs.ts';
@@ -31,6 +33,10 @@ export interface Deviation extends Anomaly {
 }
 
 const concernsData = (anomaly: Anomaly | undefined): boolean => anomaly !== undefined && isAboutData(anomaly);
+
+/** Returns the indexes of the replies that an allowance has replaced with refusals. */
+const newlyRefusedIn = ({ replies }: Run, original: Run): readonly number[] =>
+  replies.flatMap((reply, index) => (reply === original.replies[index] ? [] : index));
 
 /** Further calls of other kinds, such as a refund, may be the right reaction to a lost response. */
 function repetitionIn(run: Run, serial: Run, site: string | undefined, rules: DataRules): Anomaly | undefined {
@@ -93,16 +99,39 @@ export class SerialCheck {
   /** Adds gaps for the missing keys and the refusals without which a run would equal none of these serial runs. */
   #noteExcuses({ run, order, rules }: Question, serial: readonly Run[]): void {
     const { gaps } = this.#test;
-    const { form, first, second, fault, expectsOnce } = this.#pair;
+    const pair = this.#pair;
+    const { form, fault, expectsOnce } = pair;
     const runs = [run, ...serial];
-    gaps.add('short-lived-keys', allowances.expiringKeys.rule(runs));
+    const briefKeys = [...allowances.expiringKeys.rule(runs)];
+    gaps.allow(
+      'short-lived-keys',
+      briefKeys,
+      allowedWrite(
+        pair,
+        runs.flatMap(({ changes }) => changes),
+        briefKeys,
+      ),
+    );
     const strict = allowances.cachedKeys.rule(rules, runs);
     const { differences = [] } = (strict && this.#anomalyOf(run, order, serial, strict)) ?? {};
     const isCache = (table: string): boolean => strict!.keptKeys.includes(table) && !rules.keptKeys.includes(table);
-    gaps.add('missing-keys', differences.map(({ table }) => table).filter(isCache));
+    const missing = differences.filter(({ table }) => isCache(table));
+    gaps.allow(
+      'missing-keys',
+      missing.map(({ table }) => table),
+      allowedDifference(pair, missing),
+    );
     if (!['twice', 'pair', 'webhook'].includes(form) || fault !== undefined || expectsOnce) return;
-    for (const index of allowances.retryRequests.rule(run, serial))
-      gaps.add('retry-requested', [`${[first, second][index]!.name} (${run.replies[index]!.status})`]);
+    for (const index of allowances.retryRequests.rule(run, serial)) this.#noteRefusal('retry-requested', run, index);
+  }
+
+  #noteRefusal(code: GapCode, { replies }: Run, index: number): void {
+    const reply = replies[index]!;
+    this.#test.gaps.allow(code, [`${this.#nameOf(index)} (${reply.status})`], allowedReply(this.#pair, reply));
+  }
+
+  #nameOf(index: number): string {
+    return (index === 0 ? this.#pair.first : this.#pair.second).name;
   }
 
   /** Like `exactly`, but allows counted attempts and spare sessions. A refusal without such a status only differs in its reply. */
@@ -114,18 +143,24 @@ export class SerialCheck {
     if (!concernsData(exact) || form === 'job' || form === 'lost-response' || expectsOnce)
       return exact && { ...exact, counted: [], notes: [] };
     const skipped = withSkippedJob(this.#pair, given.run);
-    if (skipped !== undefined && (await this.#hasSerialData(given, skipped))) return undefined;
+    if (skipped !== undefined && (await this.#hasSerialData(given, skipped))) {
+      const jobs = newlyRefusedIn(skipped, given.run).map((index) => this.#nameOf(index));
+      this.#test.gaps.allow('skipped-runs', jobs, allowedDifference(this.#pair, exact!.differences));
+      return undefined;
+    }
     const usual = await this.#usualReplies();
     const refused = usual && allowances.hiddenRefusals.rule(given.run, usual);
     const counted = await this.#countedAttempts(refused ?? given.run, given.rules);
-    this.#test.gaps.add('counted-attempts', counted);
+    this.#test.gaps.allow('counted-attempts', counted, allowedWrite(this.#pair, given.run.changes, counted));
     const question = { ...given, rules: ignoring(given.rules, counted) };
     const anomaly = await this.#allowingSessions(question);
     if (anomaly === undefined) return undefined;
     const explains = async (run: Run | undefined): Promise<boolean> =>
       run !== undefined && isAboutData(anomaly) && (await this.#hasSerialData(question, run));
-    if (await explains(refused))
+    if (await explains(refused)) {
+      for (const index of newlyRefusedIn(refused!, given.run)) this.#noteRefusal('hidden-refusals', given.run, index);
       return { kind: 'reply', nearest: anomaly.nearest, differences: [], counted, notes: [hiddenRefusalNote] };
+    }
     const mayBeRefusal = await explains(usual && withComplaintsRefused(given.run, usual));
     return { ...anomaly, counted, notes: mayBeRefusal ? [hiddenRefusalNote] : [] };
   }
@@ -169,7 +204,8 @@ export class SerialCheck {
       once: await this.#serial.inOrder([0]),
     };
     if (!allowances.spareSessions.rule(sessionTables, runs, question.rules)) return anomaly;
-    gaps.add('spare-sessions', sessionTables);
+    const spare = anomaly!.differences.filter(({ table }) => sessionTables.includes(table));
+    gaps.allow('spare-sessions', sessionTables, allowedDifference(this.#pair, spare));
     return rest;
   }
 

@@ -12,7 +12,8 @@ import { withReplies } from '../serial/compare.ts';
 import { differencesOf } from '../serial/differences.ts';
 import { type DataRules, ignoring, matcherOf } from '../serial/generated-values.ts';
 import { type Outcome, placesOf } from '../serial/outcome.ts';
-import { noteBlindSpots } from './blind-spots.ts';
+import { allowedWrite } from './allowed-differences.ts';
+import { noteBlindSpots, noteUncomparedWrites } from './blind-spots.ts';
 import type { Course } from './equivalent-orders.ts';
 import { rulesFor } from './jobs/bookkeeping.ts';
 import { mayUseNewId, namesNewRow } from './new-ids.ts';
@@ -80,7 +81,9 @@ export class SerialRuns {
 
   /** Throws an Untestable unless the requests behave as in the recording if they are sent in the test's order. */
   prepare(): Promise<void> {
-    this.#prepared ??= this.#chooseApproach();
+    this.#prepared ??= this.#chooseApproach().then(async () =>
+      noteUncomparedWrites(this.#test, this.#pair, this.#test.rules, await this.inOrder(this.#usualOrder)),
+    );
     return this.#prepared;
   }
 
@@ -289,6 +292,11 @@ export class SerialRuns {
     const tables = allowances.backgroundData.rule(one, other, this.rules, (table) => overlaps([table], writes));
     this.#rules = ignoring(this.#rules, tables);
     for (const table of tables) this.#test.backgroundPlaces.add(table);
+    this.#test.gaps.allow(
+      'background-data',
+      tables,
+      allowedWrite(this.#pair, [...one.changes, ...other.changes], tables),
+    );
   }
 
   #repetitionOf(origin: SerialRun): Promise<Run> {
@@ -309,6 +317,7 @@ export class SerialRuns {
     this.#rules =
       learned.balances.length > 0 ? learned : { ...learned, balances: allowances.randomTotals.rule(runs, learned) };
     noteBlindSpots(this.#test.gaps, this.#rules);
+    noteUncomparedWrites(this.#test, this.#pair, this.#rules, run);
     return again;
   }
 
@@ -329,7 +338,8 @@ export class SerialRuns {
       const inReplies = allowances.varyingReplies.rule(again, once, this.rules);
       if (inReplies.length === 0) continue;
       this.#rules = ignoring(this.#rules, inReplies);
-      this.#test.gaps.add('varying-replies', [first.name, second.name]);
+      const use = allowedWrite(this.#pair, withReplies(once).changes, inReplies);
+      this.#test.gaps.allow('varying-replies', [first.name, second.name], use);
     }
   }
 }

@@ -4,6 +4,7 @@ import { overlaps, resourcesOf } from '../../../application/statements/access.ts
 import { describeInstallation, queuePlacesOf } from '../../model/queues.ts';
 import { allowances } from '../../serial/allowances/allowances.ts';
 import type { DataRules } from '../../serial/generated-values.ts';
+import { allowedWrite } from '../allowed-differences.ts';
 import type { Pair } from '../pairs.ts';
 import type { RecordedTest } from '../recorded-test.ts';
 import type { TestJob } from './test-jobs.ts';
@@ -47,18 +48,21 @@ export function rulesFor(test: RecordedTest, pair: Pair): DataRules {
   const nodes = (trials.test.withTwoCopies ?? trials.test.spec).roles?.flatMap((role) => role.nodes) ?? [];
   const { queues = [] } = background;
   const libraries = queues.map(describeInstallation);
+  const ofQueues = queuePlacesOf(queues, nodes);
+  const changes = [first, second, ...jobs].flatMap((each) => each.changes);
   if (first.job === undefined && !expectsOnce) {
     if (libraries.length === 0 || !seesAllTasks(test, pair)) return rules;
-    gaps.add('queue-data', libraries);
-    return { ...rules, ignored: [...rules.ignored, ...queuePlacesOf(queues, nodes)] };
+    gaps.allow('queue-data', libraries, allowedWrite(pair, changes, ofQueues));
+    return { ...rules, ignored: [...rules.ignored, ...ofQueues] };
   }
   const isWebhook = first.job === undefined;
   const ofLeases = fault === undefined ? [] : leaseCountersOf(test);
   const own = [...new Set([...jobs.flatMap((job) => workerNamesOf(job, nodes)), ...ofLeases])];
   const counters = isWebhook ? allowances.countedDeliveries.rule(attemptCounters, test.requests) : [];
   const ofRareJobs = fault === undefined ? [] : outputsOfRareJobs(test, pair);
-  gaps.add('queue-data', [...libraries, ...own]);
-  gaps.add('counted-attempts', counters).add('other-jobs-data', ofRareJobs);
+  gaps.allow('queue-data', [...libraries, ...own], allowedWrite(pair, changes, [...ofQueues, ...own]));
+  gaps.allow('counted-attempts', counters, allowedWrite(pair, changes, counters));
+  gaps.allow('other-jobs-data', ofRareJobs, allowedWrite(pair, changes, ofRareJobs));
 
   // The script decides when these jobs run, so their rows no longer change by themselves.
   const isInPair = ({ signature }: TestJob): boolean =>
@@ -67,7 +71,7 @@ export function rulesFor(test: RecordedTest, pair: Pair): DataRules {
   const restless = jobs.filter((each) => each.job.isPerpetual && !isInPair(each)).flatMap(({ places }) => places);
   return {
     ...rules,
-    ignored: [...rules.ignored, ...queuePlacesOf(queues, nodes), ...own, ...counters, ...ofRareJobs],
+    ignored: [...rules.ignored, ...ofQueues, ...own, ...counters, ...ofRareJobs],
     background: rules.background.filter(({ table }) => !controlled.includes(table) || restless.includes(table)),
   };
 }

@@ -23,7 +23,7 @@ describe('an interrupted job', () => {
   function check(actual, serials, { fault = 'crash', unrecordedCalls = 0, hasCommitted = true } = {}) {
     const gaps = new Gaps();
     const run = { ...runWith(actual), interruption: { unrecordedCalls, hasCommitted } };
-    const pair = { first: { name: 'job ship' }, fault };
+    const pair = { form: 'crash', first: { name: 'job ship' }, second: {}, fault };
     return summaryOf(checkInterruptedJob(pair, run, serials.map(runWith), { rules: exactRules, gaps }), gaps);
   }
 
@@ -100,7 +100,7 @@ describe('a second copy of a scheduled job', () => {
 
   function check(twice, once, statements = [select, send]) {
     const gaps = new Gaps();
-    const pair = { first: { name: 'job remind', statements } };
+    const pair = { form: 'twice', first: { name: 'job remind', statements }, second: {} };
     return summaryOf(checkSecondCopy(pair, runWith(twice), runWith(once), exactRules, gaps), gaps);
   }
 

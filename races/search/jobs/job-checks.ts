@@ -12,9 +12,12 @@ import type { Anomaly } from '../../serial/compare.ts';
 import { differencesOf } from '../../serial/differences.ts';
 import type { DataRules } from '../../serial/generated-values.ts';
 import { type Effects, placesOf, type TableDifference } from '../../serial/outcome.ts';
+import { allowedDifference } from '../allowed-differences.ts';
 import type { Pair } from '../pairs.ts';
 import type { TestRequest } from '../test-requests.ts';
 import type { Run } from '../trials.ts';
+
+const laterDateReason = 'a job stores another date here if it is repeated on the next day';
 
 interface Terms {
   readonly rules: DataRules;
@@ -28,21 +31,26 @@ export function interruptedJobOf(run: Run, serial: Effects, fault: JobFault): In
 
 /** The first serial run, in which the job ends before the fault, names the difference. */
 export function checkInterruptedJob(
-  { first, fault }: Pair,
+  pair: Pair,
   run: Run,
   serial: readonly Run[],
   { rules, gaps, notifications = [] }: Terms,
 ): Anomaly | undefined {
+  const { first, fault } = pair;
   const anomalies = serial.map((nearest): Anomaly => {
     const all = differencesOf(run, nearest, rules);
     const dates = allowances.laterDates.rule(all, run);
-    gaps.add('generated-values', placesOf(dates), 'a job stores another date here if it is repeated on the next day');
+    gaps.allow('generated-values', placesOf(dates), allowedDifference(pair, dates), laterDateReason);
     const differences = all.filter((each) => !dates.includes(each));
     const calls = allowances.notifications.rule(differences, interruptedJobOf(run, nearest, fault!), notifications);
     if (calls !== undefined)
-      gaps.add(
+      gaps.allow(
         calls.code,
         calls.services.map((name) => `${first.name} (${name})`),
+        allowedDifference(
+          pair,
+          differences.filter(({ table }) => calls.services.includes(table)),
+        ),
       );
     return { kind: 'crash', nearest, differences: calls?.rest ?? differences };
   });
@@ -62,21 +70,17 @@ function hasLock({ statements }: TestRequest, differences: readonly TableDiffere
 }
 
 /** Compares a scheduled job's runs on two nodes with one run. */
-export function checkSecondCopy(
-  { first }: Pair,
-  run: Run,
-  once: Run,
-  rules: DataRules,
-  gaps: Gaps,
-): Anomaly | undefined {
+export function checkSecondCopy(pair: Pair, run: Run, once: Run, rules: DataRules, gaps: Gaps): Anomaly | undefined {
+  const { first } = pair;
   const differences = differencesOf(run, once, rules);
   if (differences.length === 0) return undefined;
   const mayTakeLock = hasLock(first, differences);
   if (!allowances.runsOnEachNode.rule({ once, twice: run, mayTakeLock }, rules))
     return { kind: 'state', nearest: once, differences };
-  gaps.add(
+  gaps.allow(
     'runs-on-each-node',
     differences.map(({ table }) => `${first.name} (${table})`),
+    allowedDifference(pair, differences),
   );
   return undefined;
 }

@@ -275,7 +275,9 @@ describe('a scheduled job on two nodes', () => {
       yield* racyDeposit.handle();
       yield* write('guards', 0);
     }
-    expect(racesOf(await searchWith(withLock))).toEqual([]);
+    const results = await searchWith(withLock);
+    expect(racesOf(results)).toEqual([]);
+    expectGap('skipped-runs', results, 'job SELECT plans');
     expect(racesOf(await searchWith(racyDeposit.handle))).toMatchObject([{ places: ['accounts.value'] }]);
   });
 });

@@ -30,7 +30,7 @@ export interface Allowance {
   readonly difference: string;
   readonly evidence: Evidence;
   /** The codes of the gaps that report its use. */
-  readonly gaps: readonly string[];
+  readonly gaps: readonly [string, ...string[]];
   /** Finds the data to which the rule may apply, from the recordings. */
   readonly recognize?: (...facts: never[]) => unknown;
   readonly rule: (...facts: never[]) => unknown;
@@ -58,7 +58,7 @@ export const allowances = {
   randomTotals: {
     difference: 'A total of random amounts',
     evidence: { observed: 'It changes by the sum of the amounts that its own run has stored or replied.' },
-    gaps: [],
+    gaps: ['random-totals'],
     rule: balancesOf,
   },
   varyingReplies: {
@@ -138,7 +138,7 @@ export const allowances = {
       library: 'A GraphQL reply reports an error in one of the [usual ways](#what-is-compared).',
       declared: "The target's `isRefusal` returns true.",
     },
-    gaps: [],
+    gaps: ['hidden-refusals'],
     rule: withHiddenRefusals,
   },
   retryRequests: {
@@ -199,7 +199,7 @@ export const allowances = {
   skippedRuns: {
     difference: 'A whole run that a periodic job omits in a race',
     evidence: { observed: 'It ends early without its writes, as it does if the other copy has its lock.' },
-    gaps: [],
+    gaps: ['skipped-runs'],
     rule: hasSkippedRun,
   },
   runsOnEachNode: {
