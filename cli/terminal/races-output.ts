@@ -9,7 +9,10 @@ import type { RaceResults } from '../../races/model/verdict.ts';
 import type { RemediesOf } from '../../races/report/failed-replays.ts';
 import { hasStrongEvidence, prominentFindingsMax, prominentOf } from '../../races/report/finding-groups.ts';
 import { type RacesSnapshot, startRacesDisplay } from '../../races/report/races-progress.ts';
+import { renderRaceScreen, renderRacesScreen } from '../../races/report/races-screen.ts';
 import { renderRace, renderRacesSummary } from '../../races/report/races-terminal.ts';
+import { rowCountOf } from '../../reports/terminal/screen.ts';
+import { longerSearchOf } from '../commands/longer-search.ts';
 import { withoutWorkflowCommands } from './annotations.ts';
 import type { GithubReport } from './github.ts';
 import { LiveDisplay } from './live-display.ts';
@@ -17,6 +20,8 @@ import { printJson, printProgress } from './output.ts';
 import { isInteractive, plainTerminal, terminal } from './terminal.ts';
 
 const updateEveryMs = 250;
+/** Any earlier progress may scroll off the screen. */
+const progressRowsMax = 16;
 
 export class RacesOutput {
   readonly #options: GivenOptions<'races'>;
@@ -24,6 +29,9 @@ export class RacesOutput {
   /** The text of the findings so far. A finding is printed again at the end only if its text has changed. */
   readonly #printed = new Set<string>();
   #progress: Omit<RacesSnapshot, 'elapsedMs'> = { counts: undefined };
+  /** The rows of the latest finding. */
+  #findingRows = 0;
+  #progressRows = 0;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: GivenOptions<'races'>) {
@@ -32,6 +40,7 @@ export class RacesOutput {
 
   async onEvent(event: ProgressEvent): Promise<void> {
     if (this.#options.quiet) return;
+    if (['start', 'notice', 'warning', 'runtime'].includes(event.type)) this.#progressRows++;
     if (event.type === 'start') await this.#start(event.spec);
     else if (event.type === 'races') this.#progress = event;
     else if (event.type === 'runtime') this.#display.print(event.message);
@@ -50,7 +59,15 @@ export class RacesOutput {
       return;
     }
     for (const finding of prominentOf(results.findings)) this.#printFinding(finding, false);
-    process.stdout.write(withoutWorkflowCommands(`\n${renderRacesSummary(results, terminal(), remediesOf)}`));
+    const context = {
+      remediesOf,
+      longerSearch: longerSearchOf(process.argv.slice(2), results.wallMs),
+      rowsUsed: this.#rowsAbove(results),
+    };
+    const summary = this.#options.verbose
+      ? renderRacesSummary(results, terminal(), remediesOf)
+      : renderRacesScreen(results, terminal(), context);
+    process.stdout.write(withoutWorkflowCommands(`\n${summary}`));
   }
 
   async #start({ target, seed, runtime }: TestSpec): Promise<void> {
@@ -58,7 +75,13 @@ export class RacesOutput {
     const startMs = performance.now();
     const update = (): void => this.#display.update({ ...this.#progress, elapsedMs: performance.now() - startMs });
     this.#timer ??= setInterval(update, updateEveryMs).unref();
-    await this.#display.start(() => startRacesDisplay(process.stderr, isInteractive()));
+    await this.#display.start(() => startRacesDisplay(process.stderr, isInteractive(), () => this.#progressRows++));
+  }
+
+  /** Counts the rows that share the summary's screen, including the empty one before it. Several findings fill a screen anyway. */
+  #rowsAbove({ findings }: RaceResults): number {
+    if (findings.length > 1) return 1;
+    return 1 + this.#findingRows + Math.min(this.#progressRows, progressRowsMax);
   }
 
   #isShownAtOnce(finding: RaceFinding): boolean {
@@ -67,7 +90,9 @@ export class RacesOutput {
   }
 
   #printFinding(finding: RaceFinding, isProgress: boolean): void {
-    const text = withoutWorkflowCommands(`\n${renderRace(finding, terminal())}`);
+    const render = this.#options.verbose ? renderRace : renderRaceScreen;
+    const text = withoutWorkflowCommands(`\n${render(finding, terminal())}`);
+    this.#findingRows = rowCountOf(text, terminal());
     if (this.#printed.has(text)) return;
     this.#printed.add(text);
     if (isProgress) this.#display.print(text.trimEnd());

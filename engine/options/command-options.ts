@@ -326,7 +326,7 @@ export const commandOptions = {
     type: types.text,
     group: 'Output',
     help: 'also write the verdict to this JUnit XML file',
-    commands: ['test', 'bin', 'merge', 'races'],
+    commands: ['test', 'bin', 'merge', 'explore', 'races'],
   },
   kind: {
     flags: '--kind <kind>',
@@ -452,7 +452,7 @@ export const commandOptions = {
     type: types.flag,
     group: 'Output',
     help: 'print all details, instead of one screen for each result',
-    commands: ['explore', 'shrink'],
+    commands: ['explore', 'shrink', 'races'],
     goesTo: 'terminal',
   },
   ssh: ignored('--no-ssh'),

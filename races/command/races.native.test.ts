@@ -20,6 +20,7 @@ describe.skipIf(!canSimulate)('with PostgreSQL', () => {
     const found = await run('races bank --nodes 1 --seed 1 --accept');
     expect(found).toMatchObject({ code: 0, stdout: mentioning('POST /deposits', 'accounts.balance', '1 finding') });
     expect(found.stdout.match(/twice at once/g)).toHaveLength(1);
+    expect(`${found.stderr}${found.stdout}`.trimEnd().split('\n').length).toBeLessThanOrEqual(40);
     cpSync(join(cwd, 'store/latest/findings'), join(cwd, 'findings'), { recursive: true });
     const again = JSON.parse((await run('races bank --nodes 1 --seed 2 --stages 1 --no-report --json')).stdout);
     expect(again).toMatchObject({ valid: true, findings: [], accepted: [{ kind: 'state' }], stale: [] });

@@ -20,6 +20,7 @@ import { abridged, describeGap } from '../model/gaps.ts';
 import { describePair } from '../model/names.ts';
 import type { RaceFinding, RacePair } from '../model/results.ts';
 import { areSameRequests, type RaceResults, type ReportedRace } from '../model/verdict.ts';
+import { isAllowance } from './allowance-gaps.ts';
 import { confirmationOf } from './confirmation.ts';
 import { describeFailedReplays } from './failed-replays.ts';
 import { groupsOf, prominentOf } from './finding-groups.ts';
@@ -84,6 +85,7 @@ function summaryView(results: RaceResults): Part {
     markup`<p class="context">A finding is an outcome that the application did not produce when it got the same requests one after the other. Whether it is harmful depends on your application.</p>`,
     problems.map((problem) => markup`<pre class="race-problem">${problem}</pre>`),
     findingListView(findings),
+    nextStepsView(results),
     figures([
       [
         displayCount(counts.requests),
@@ -98,6 +100,7 @@ function summaryView(results: RaceResults): Part {
       [displayCount(counts.orders), 'Orders compared', `${plural(counts.runs, 'run')} in ${displayMs(wallMs)}`],
     ]),
     limitsView(results),
+    allowedView(results),
     pairsView(results),
     acceptedView(results),
   ];
@@ -118,6 +121,11 @@ function findingListView(all: readonly ReportedRace[]): Part {
   ]);
 }
 
+function nextStepsView({ findings, newlyAccepted, reproduce }: RaceResults): Part {
+  if (findings.length === 0 || newlyAccepted > 0 || reproduce === null) return null;
+  return markup`<p class="context">To keep a finding as a test, copy its file into your repository, and replay it after the fix. To accept all findings, run ${commandView(`${reproduce} --accept`)}</p>`;
+}
+
 function limitsView(results: RaceResults): Part {
   const { gaps, interrupted }: Partial<RaceResults> = results;
   const [leftOut, routes] = [describeLeftOut(results), describeRoutes(results.counts)];
@@ -135,14 +143,28 @@ function limitsView(results: RaceResults): Part {
   ];
   const items = [
     ...sentences.flatMap((sentence) => (sentence ? markup`<li>${displayText(sentence)}</li>` : [])),
-    ...(gaps ?? []).map(
-      (gap) =>
-        markup`<li><code>${gap.code}</code> ${displayText(describeGap(gap, subjectsShownMax))} ${gap.remedy}</li>`,
-    ),
+    ...(gaps ?? [])
+      .filter((gap) => !isAllowance(gap))
+      .map(
+        (gap) =>
+          markup`<li><code>${gap.code}</code> ${displayText(describeGap(gap, subjectsShownMax))} ${gap.remedy}</li>`,
+      ),
   ];
   return items.length === 0
     ? null
     : markup`<div class="untested"><h3>Limits of this search</h3><ul>${items}</ul></div>`;
+}
+
+/** Searches that were stored by version 0.4 have no gaps. */
+function allowedView({ gaps = [] }: RaceResults): Part {
+  const entries = gaps.filter(isAllowance).map((gap) => {
+    const { code, count, example, remedy } = gap;
+    const rows: (readonly [string, Part])[] = [['Reason', displayText(describeGap(gap, subjectsShownMax))]];
+    if (count !== undefined) rows.push(['Count', plural(count, 'pair')]);
+    if (example !== undefined) rows.push(['Example', displayText(example)]);
+    return markup`<h3><code>${code}</code></h3>${facts([...rows, ['Remedy', remedy]])}`;
+  });
+  return entries.length === 0 ? null : section('allowed', 'Allowed differences', entries);
 }
 
 function pairsView({ pairs, findings }: RaceResults): Part {

@@ -3,8 +3,8 @@
 import { plural } from '../../history/display.ts';
 import type { SearchFrame } from '../../reports/terminal/live-search.tsx';
 import type { Display } from '../../reports/terminal/progress.ts';
+import { isProgressDue } from '../../reports/terminal/screen.ts';
 import type { RaceCounts } from '../model/results.ts';
-import { describeTested } from './races-text.ts';
 
 export interface RacesSnapshot {
   /** Undefined until a test has been recorded. */
@@ -17,13 +17,13 @@ const lineEveryMs = 10_000;
 
 const describeSource = ({ requests, routesHarvested, routesReplayed }: RaceCounts): string =>
   routesHarvested === undefined
-    ? plural(requests, 'request')
+    ? `${plural(requests, 'request')} recorded`
     : `${routesReplayed} of ${plural(routesHarvested, 'route')} replayed`;
 
 export const describeProgress = ({ counts }: RacesSnapshot): string =>
   counts === undefined || counts.requests === 0
     ? 'starting the application and recording the tests'
-    : `${describeSource(counts)}; tested ${describeTested(counts)}`;
+    : `${describeSource(counts)}; tested ${counts.pairsTested} of ${plural(counts.pairs, 'pair')} of requests, in ${plural(counts.orders, 'order')}`;
 
 /** Returns the elapsed time, and any estimate of the rest. That is rounded up, so that it does not flicker. */
 export function describeTime({ elapsedMs, remainingMs }: RacesSnapshot): string {
@@ -43,16 +43,19 @@ function frameOf(snapshot: RacesSnapshot, columns: number): SearchFrame {
   return { bar, rows: { progress: describeProgress(snapshot) } };
 }
 
+/** @param onLine is called for each line of progress that stays on the screen */
 export async function startRacesDisplay(
   stream: NodeJS.WriteStream,
   isInteractive: boolean,
+  onLine?: () => void,
 ): Promise<Display<RacesSnapshot>> {
   if (isInteractive) return (await import('../../reports/terminal/live-search.tsx')).startLiveSearch(stream, frameOf);
   let printedAtMs = 0;
   return {
     update(snapshot) {
-      if (snapshot.elapsedMs - printedAtMs < lineEveryMs) return;
+      if (!isProgressDue(snapshot.elapsedMs, printedAtMs, lineEveryMs)) return;
       printedAtMs = snapshot.elapsedMs;
+      onLine?.();
       stream.write(`${describeTime(snapshot)}: ${describeProgress(snapshot)}\n`);
     },
     print: (line) => stream.write(`${line}\n`),

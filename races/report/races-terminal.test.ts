@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
+import { rowCountOf } from '../../reports/terminal/screen.ts';
+import { sampleCause } from '../../reports/testing/sample-application.ts';
+import { Gaps, gapKinds } from '../model/gaps.ts';
 import { renderRacesJunit } from './races-junit.ts';
+import { renderRaceScreen, renderRacesScreen } from './races-screen.ts';
 import { renderRace, renderRaces } from './races-terminal.ts';
 import { sampleFinding, sampleStoredSearch } from './testing/sample-races.ts';
 
@@ -8,6 +12,33 @@ const { results } = sampleStoredSearch();
 
 test('the findings and the summary', () => {
   expect(renderRaces(results, terminal)).toMatchSnapshot();
+});
+
+const context = { longerSearch: 'ftest races bank --for 10m', rowsUsed: 8 };
+const pass = { ...results, valid: true, reason: 'no finding', findings: [] };
+const allGaps = Object.keys(gapKinds).reduce((gaps, code) => gaps.add(code, ['x'.repeat(900)]), new Gaps()).all;
+
+test('the screen of a pass', () => {
+  expect(renderRacesScreen(pass, terminal, context)).toMatchSnapshot();
+});
+
+test.for([
+  ['a pass', pass, '[test-failed]'],
+  ['a long problem', { ...pass, valid: 'unknown', problems: ['the test failed:\n'.repeat(200)] }, 'not tested ('],
+  ['many findings', { ...results, findings: Array(100).fill(results.findings[0]) }, '[test-failed]'],
+])('%s with every gap leaves room for the progress', ([, given, mention]) => {
+  const text = renderRacesScreen({ ...given, gaps: allGaps }, terminal, context);
+  expect(rowCountOf(text, terminal)).toBeLessThanOrEqual(32);
+  expect(text).toContain(mention);
+});
+
+test('a finding with a long cause shares one screen with the summary', () => {
+  const cause = { ...sampleCause, steps: Array(8).fill(sampleCause.steps).flat() };
+  const finding = `\n${renderRaceScreen({ ...sampleFinding, cause }, terminal)}`;
+  const rowsUsed = context.rowsUsed + rowCountOf(finding, terminal);
+  const summary = renderRacesScreen({ ...results, gaps: allGaps }, terminal, { ...context, rowsUsed });
+  expect(rowCountOf(`${finding}\n${summary}`, terminal)).toBeLessThanOrEqual(33);
+  expect(summary).toMatch(/not tested \(\d+\).*\n {2}report .*\n {2}replay .*\n$/);
 });
 
 test('a finding fits in 30 lines, and keeps its explanation', () => {

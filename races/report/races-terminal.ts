@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { displayMs, displayText, plural, truncate, wrap } from '../../history/display.ts';
 import { causeLines, screenLines } from '../../reports/application/cause-text.ts';
-import { verdictSign, verdictWord } from '../../reports/explain/verdict.ts';
-import { limited, SummaryWriter, styleOf, type Terminal } from '../../reports/terminal/summary-writer.ts';
-import { abridged, describeGap, isWarning } from '../model/gaps.ts';
+import { writeVerdict } from '../../reports/terminal/screen.ts';
+import { limited, limitedToEnd, SummaryWriter, type Terminal } from '../../reports/terminal/summary-writer.ts';
+import { abridged, isWarning } from '../model/gaps.ts';
 import { failedReplaysFile } from '../model/harvest/failed-replay.ts';
 import { describePair } from '../model/names.ts';
 import type { RaceFinding } from '../model/results.ts';
@@ -22,6 +22,7 @@ import {
   describeRoutes,
   describeStale,
   describeTested,
+  describeUse,
   formerLimitsOf,
 } from './races-text.ts';
 
@@ -34,8 +35,9 @@ const placesListedMax = 8;
 const numberWidth = 7;
 const gapsListedMax = 20;
 
-/** Renders a finding with a trailing newline, on one screen unless the steps of its cause need more. */
-export function renderRace({ headline, details, explanation, cause }: RaceFinding, terminal: Terminal): string {
+/** Renders a finding with a trailing newline. Without `linesMax`, it has every step of its cause, even if they fill the screen. */
+export function renderRace(finding: RaceFinding, terminal: Terminal, linesMax?: number): string {
+  const { headline, details, explanation, cause } = finding;
   const wrapped = (text: string, first: string, indent: number): readonly string[] =>
     wrap(displayText(text), terminal.columns, first, ' '.repeat(indent)).map((line) =>
       truncate(line, terminal.columns),
@@ -45,9 +47,10 @@ export function renderRace({ headline, details, explanation, cause }: RaceFindin
   const rows = details.flatMap(({ subject, text }) =>
     wrapped(text, `  ${displayText(subject).padEnd(width)}   `, width + 5),
   );
-  const room = screenLines - head.length;
+  const room = (linesMax ?? screenLines) - head.length;
+  const causeRoom = room - Math.min(rows.length, detailLinesMin);
   const reasons = cause
-    ? causeLines(cause, terminal, room - Math.min(rows.length, detailLinesMin))
+    ? limitedToEnd(causeLines(cause, terminal, causeRoom), linesMax === undefined ? Infinity : causeRoom)
     : limited(
         explanation.flatMap((sentence) => wrapped(sentence, '  ', 4)),
         explanationLinesMax,
@@ -60,35 +63,39 @@ export function renderRace({ headline, details, explanation, cause }: RaceFindin
   return writer.toString();
 }
 
+/** Ends each problem with an empty line, and leaves out one that the verdict's line already has. */
+export const problemLinesOf = ({ problems, reason }: RaceResults): readonly string[] =>
+  problems
+    .filter((problem) => problem.replace(/\.$/, '') !== reason)
+    .flatMap((problem) => [...problem.trimEnd().split(/\r?\n/), ''])
+    .map((line) => displayText(line.replaceAll('\t', '  ')));
+
 /** Renders the verdict, the list of findings, the extent of the search, and the next commands. */
 export function renderRacesSummary(results: RaceResults, terminal: Terminal, remediesOf?: RemediesOf): string {
-  const { valid, reason, problems } = results;
+  const { valid, reason } = results;
   const writer = new SummaryWriter(terminal);
-  // The verdict's line may already have the whole problem.
-  for (const problem of problems.filter((each) => each.replace(/\.$/, '') !== reason)) {
-    for (const line of problem.trimEnd().split(/\r?\n/)) writer.line(displayText(line.replaceAll('\t', '  ')));
-    writer.line();
-  }
-  const verdict = `${verdictWord(valid)} ${verdictSign(valid)} `;
-  writer.hanging(writer.styled(styleOf(valid), verdict), verdict.length, reason);
+  for (const line of problemLinesOf(results)) writer.line(line);
+  writeVerdict(writer, valid, reason);
   writeFindings(writer, results, terminal);
   writer.line();
   writeExtent(writer, results);
   writeFailedReplays(writer, results, remediesOf);
   writeAccepted(writer, results);
+  for (const entry of results.stale) writer.field('stale', describeStale(results.acceptedFile, entry));
   writer.line();
   writeCommands(writer, results);
   return writer.toString();
 }
 
-function describeInList(finding: ReportedRace, { newlyAccepted }: RaceResults): string {
+/** Shortens the places to fit `lengthMax`, but keeps the note on the exit code. */
+export function describeInList(finding: ReportedRace, { newlyAccepted }: RaceResults, lengthMax = Infinity): string {
   const { kind, places, alsoWith, fails } = finding;
   const location = places.length === 0 ? '' : `: ${abridged(places, placesListedMax)}`;
   const others =
     alsoWith.length === 0 ? '' : ` (also with ${abridged(alsoWith.map(describeRequests), pairsListedMax, '; ')})`;
   const effect = fails || newlyAccepted > 0 ? '' : ' (fails only with --strict)';
   const change = finding.changedRequests ? ' (new or changed)' : '';
-  return `${kind}  ${describePair(finding)}${change}${location}${others}${effect}`;
+  return truncate(`${kind}  ${describePair(finding)}${change}${location}${others}`, lengthMax - effect.length) + effect;
 }
 
 function writeFindings(writer: SummaryWriter, results: RaceResults, { columns }: Terminal): void {
@@ -117,7 +124,7 @@ function writeExtent(writer: SummaryWriter, results: RaceResults): void {
   if (leftOut !== undefined) writer.field('left out', leftOut);
   if (results.gaps === undefined) for (const limit of formerLimitsOf(results)) writer.field('warning', limit);
   for (const gap of gaps.slice(0, gapsListedMax))
-    writer.field(isWarning(gap) ? 'warning' : 'gap', `[${gap.code}] ${describeGap(gap)} ${gap.remedy}`);
+    writer.field(isWarning(gap) ? 'warning' : 'gap', `[${gap.code}] ${describeUse(gap)} ${gap.remedy}`);
   if (gaps.length > gapsListedMax)
     writer.field('gap', `${gaps.length - gapsListedMax} more; the report and --json have all`);
 }
@@ -135,8 +142,8 @@ function writeFailedReplays(
   writer.unwrappedField('log', join(store, failedReplaysFile));
 }
 
-function writeAccepted(writer: SummaryWriter, results: RaceResults): void {
-  const { acceptedFile, accepted, newlyAccepted, stale } = results;
+export function writeAccepted(writer: SummaryWriter, results: RaceResults): void {
+  const { acceptedFile, accepted, newlyAccepted } = results;
   if (accepted.length > 0) writer.field('accepted', `${plural(accepted.length, 'difference')}, by ${acceptedFile}`);
   const caveat = describeLeftOut(results) === undefined ? '' : '. A search that gets further may have more findings';
   if (newlyAccepted > 0)
@@ -144,7 +151,6 @@ function writeAccepted(writer: SummaryWriter, results: RaceResults): void {
       'added',
       `${plural(newlyAccepted, 'finding')} to ${acceptedFile}; review and commit that file${caveat}`,
     );
-  for (const entry of stale) writer.field('stale', describeStale(acceptedFile, entry));
 }
 
 function writeCommands(writer: SummaryWriter, results: RaceResults): void {

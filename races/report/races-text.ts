@@ -1,7 +1,7 @@
 /** The phrases that all reports of a search for races share. */
 
 import { displayCount, displayList, displayText, plural } from '../../history/display.ts';
-import { abridged } from '../model/gaps.ts';
+import { abridged, describeGap, type RaceGap } from '../model/gaps.ts';
 import type { OrderReasons } from '../model/order-state.ts';
 import type { RaceCounts } from '../model/results.ts';
 import type { RaceResults, StaleRace } from '../model/verdict.ts';
@@ -33,6 +33,13 @@ export function describeLeftOut({ counts }: RaceResults): string | undefined {
   ];
   if (parts.length === 0) return undefined;
   return displayList(parts);
+}
+
+/** Describes a gap with its count and its example, but without its remedy. */
+export function describeUse(gap: RaceGap, subjectsMax?: number): string {
+  const { count, example } = gap;
+  const extent = count === undefined ? [] : [`It applied to ${plural(count, 'pair')}.`];
+  return [describeGap(gap, subjectsMax), ...extent, ...(example === undefined ? [] : [example])].join(' ');
 }
 
 const routesListedMax = 3;

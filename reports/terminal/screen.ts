@@ -1,7 +1,9 @@
 /** Fits text onto one screen. */
 
 import { stripVTControlCharacters } from 'node:util';
-import type { Terminal } from './summary-writer.ts';
+import type { Validity } from '../../checkers/checker.ts';
+import { verdictSign, verdictWord } from '../explain/verdict.ts';
+import { type SummaryWriter, styleOf, type Terminal } from './summary-writer.ts';
 
 /** A narrower terminal may need more than one screen, rather than show less. */
 const columnsMin = 120;
@@ -25,3 +27,24 @@ export function largestFitting(
   }
   return render(sizes.min);
 }
+
+/** Writes the first line of a search's result. */
+export function writeVerdict(writer: SummaryWriter, valid: Validity, headline: string): void {
+  const verdict = `${verdictWord(valid)} ${verdictSign(valid)} `;
+  writer.hanging(writer.styled('bold', writer.styled(styleOf(valid), verdict)), verdict.length, headline);
+}
+
+/** Writes the first entries of a list under its title, and counts the rest. */
+export function writeList(writer: SummaryWriter, title: string, entries: readonly string[], entriesMax: number): void {
+  if (entries.length === 0) return;
+  writer.heading(title);
+  for (const entry of entries.slice(0, entriesMax)) writer.paragraph(entry, '  - ', '    ');
+  if (entries.length > entriesMax) writer.line(`    ${entries.length - entriesMax} more in the report.`);
+}
+
+/** Some CI systems end a job that is silent for ten minutes. */
+const pauseMsMax = 300_000;
+
+/** Whether a line of progress is due. The pauses double, so that the progress does not push the result off the screen. */
+export const isProgressDue = (elapsedMs: number, printedAtMs: number, pauseMsMin: number): boolean =>
+  elapsedMs - printedAtMs >= Math.max(pauseMsMin, Math.min(printedAtMs, pauseMsMax));

@@ -4,6 +4,7 @@ import { type Activity, describeActivity } from '../../harness/results/activity.
 import { displayCount, displayText, plural } from '../../history/display.ts';
 import type { SearchFrame } from './live-search.tsx';
 import type { Display } from './progress.ts';
+import { isProgressDue } from './screen.ts';
 
 export interface SearchCounts {
   /** The number of completed rounds. */
@@ -35,8 +36,6 @@ export type SearchDisplay = Display<SearchSnapshot>;
 
 const lineEveryMs = 5000;
 const slowLineEveryMs = 30_000;
-/** Some CI systems end a job that is silent for ten minutes. */
-const pauseMsMax = 300_000;
 
 const hours = (ms: number): string => `${(ms / 3_600_000).toFixed(1)} simulated hours`;
 
@@ -98,15 +97,13 @@ function frameOf(snapshot: SearchSnapshot, columns: number): SearchFrame {
   return { bar, rows, findings };
 }
 
-/** The pauses between its lines double, so that the progress does not push the result off the screen. */
 export function plainSearchDisplay(write: (text: string) => void): SearchDisplay {
   let printedAtMs = 0;
   let printedRuns = '';
   return {
     update(snapshot) {
       const isSlow = snapshot.realTime || describeEffort(snapshot) === printedRuns;
-      const pauseMs = Math.max(isSlow ? slowLineEveryMs : lineEveryMs, Math.min(printedAtMs, pauseMsMax));
-      if (snapshot.elapsedMs - printedAtMs < pauseMs) return;
+      if (!isProgressDue(snapshot.elapsedMs, printedAtMs, isSlow ? slowLineEveryMs : lineEveryMs)) return;
       printedRuns = describeEffort(snapshot);
       printedAtMs = snapshot.elapsedMs;
       write(`${Math.round(printedAtMs / 1000)} s: ${printedRuns}; ${describeSpeed(snapshot)}\n`);

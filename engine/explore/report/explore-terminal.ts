@@ -4,9 +4,8 @@ import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
 import { withOutputMasked } from '../../../harness/secrets/secrets.ts';
 import { plural, truncate } from '../../../history/display.ts';
 import { listAtMost } from '../../../reports/explain/field-text.ts';
-import { verdictSign, verdictWord } from '../../../reports/explain/verdict.ts';
-import { largestFitting } from '../../../reports/terminal/screen.ts';
-import { SummaryWriter, styleOf, type Terminal } from '../../../reports/terminal/summary-writer.ts';
+import { largestFitting, writeList, writeVerdict } from '../../../reports/terminal/screen.ts';
+import { SummaryWriter, type Terminal } from '../../../reports/terminal/summary-writer.ts';
 import type { ExploreResults } from '../explore-results.ts';
 import {
   describeLimit,
@@ -40,11 +39,9 @@ export function renderSearchScreen(given: ExploreResults, terminal: Terminal, lo
   const example = valid === 'unknown' ? setAside.find(({ reproduce }) => reproduce)?.reproduce : undefined;
   const render = (entriesMax: number): string => {
     const writer = new SummaryWriter(terminal);
-    const verdict = `${verdictWord(valid)} ${verdictSign(valid)} `;
-    const styled = writer.styled('bold', writer.styled(styleOf(valid), verdict));
-    writer.hanging(styled, verdict.length, truncate(headlineOf(results), textLengthMax));
+    writeVerdict(writer, valid, truncate(headlineOf(results), textLengthMax));
     for (const [label, text] of testedBy(results)) writer.field(label, truncate(text, textLengthMax));
-    for (const [title, limits] of Object.entries(lists)) writeList(writer, title, limits, entriesMax);
+    for (const [title, limits] of Object.entries(lists)) writeList(writer, title, limits.map(entryOf), entriesMax);
     writer.line();
     writePath(writer, results, 'report');
     if (example !== undefined) writer.unwrappedField('reproduce', asTyped(example));
@@ -54,13 +51,7 @@ export function renderSearchScreen(given: ExploreResults, terminal: Terminal, lo
   return largestFitting(render, entriesPerList, rowsMax, terminal);
 }
 
-function writeList(writer: SummaryWriter, title: string, limits: readonly Limit[], entriesMax: number): void {
-  if (limits.length === 0) return;
-  writer.heading(title);
-  for (const limit of limits.slice(0, entriesMax))
-    writer.paragraph(describeLimit({ ...limit, text: truncate(limit.text, textLengthMax) }), '  - ', '    ');
-  if (limits.length > entriesMax) writer.line(`    ${limits.length - entriesMax} more in the report.`);
-}
+const entryOf = (limit: Limit): string => describeLimit({ ...limit, text: truncate(limit.text, textLengthMax) });
 
 function writePath(writer: SummaryWriter, { path, report }: ExploreResults, label: string): void {
   if (path !== undefined) writer.unwrappedField(report === undefined ? 'search' : label, report ?? path);

@@ -124,7 +124,7 @@ export function sampleStoredSearch(fields: Partial<RaceFinding> = {}): StoredRac
   const gaps = new Gaps()
     .add('time-limit', ['POST /accounts with a crash', 'POST /cards with a crash'])
     .add('runs-differ', ['POST /draws with a crash', 'POST /prizes with a crash'], untested.reason)
-    .add('background-data', ['jobs']);
+    .allow('background-data', ['jobs'], { pair: 'POST /cards twice', quote: () => 'jobs has {"id":1}' });
   const file = 'store/latest/findings/deposits.yaml';
   return {
     versions: { ftest: '0.3.0', node: '20.20.0' },
