@@ -3,8 +3,10 @@ import { type GivenOptions, libraryOptions } from '../../engine/options/table.ts
 import type { ProgressEvent } from '../../engine/progress.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { displayText, plural } from '../../history/display.ts';
+import { isProgressDue } from '../../reports/terminal/screen.ts';
 import { exploreSuite } from '../../suite/command/explore-suite.ts';
 import type { SuiteProgress } from '../../suite/model/results.ts';
+import { renderSuiteScreens } from '../../suite/report/suite-screen.ts';
 import { renderSuite } from '../../suite/report/suite-terminal.ts';
 import { headlineOf, testNamer } from '../../suite/report/suite-text.ts';
 import { type ExitCode, exitCodeOf } from '../exit.ts';
@@ -13,6 +15,7 @@ import { reportToGithub } from '../terminal/github.ts';
 import { printJson, printProgress, Transcript } from '../terminal/output.ts';
 import { inTerminal } from '../terminal/session.ts';
 import { terminal } from '../terminal/terminal.ts';
+import { longerSearchOf } from './longer-search.ts';
 
 const progressEveryMs = 10_000;
 
@@ -27,13 +30,14 @@ export async function exploreSuiteCommand(
     throw BadInput.conflict(
       `--suite takes no target, but ${displayText(args[0]!)} follows it: put the whole command in quotes, as in --suite 'go test ./...'`,
     );
-  if (options.verbose) throw BadInput.conflict('--verbose does not apply to --suite: remove it');
-  let printedAtMs: number | undefined;
+  let beganMs: number | undefined;
+  let printedAtMs = 0;
   const onEvent = (event: ProgressEvent): void => {
     if (event.type !== 'suite' || options.quiet) return;
-    printedAtMs ??= performance.now();
-    if (performance.now() - printedAtMs < progressEveryMs) return;
-    printedAtMs = performance.now();
+    beganMs ??= performance.now();
+    const elapsedMs = performance.now() - beganMs;
+    if (!isProgressDue(elapsedMs, printedAtMs, progressEveryMs)) return;
+    printedAtMs = elapsedMs;
     printProgress(describeProgress(event.progress));
   };
   const results = await inTerminal(
@@ -42,7 +46,11 @@ export async function exploreSuiteCommand(
     onEvent,
   );
   const transcript = new Transcript(options.json);
-  transcript.write(withoutWorkflowCommands(renderSuite(results, terminal().columns)));
+  const longerSearch = longerSearchOf(process.argv.slice(2), performance.now() - (beganMs ?? performance.now()));
+  const text = options.verbose
+    ? renderSuite(results, terminal().columns)
+    : renderSuiteScreens(results, terminal(), longerSearch);
+  transcript.write(withoutWorkflowCommands(text));
   if (options.json) printJson(results);
   const { valid, reason, tests } = results;
   const nameOf = testNamer(results);

@@ -102,7 +102,13 @@ export async function concludeSuite(search: FinishedSearch): Promise<SuiteResult
     ...(options.report && { report: join(path, 'index.html') }),
   });
   const stored = { results, startedAt, commandLine: session.commandLine, versions: { ftest: version, build } };
-  const hasReport = await storeSearch(searchKinds.suite, path, stored, { report: options.report }, session);
+  const hasReport = await storeSearch(
+    searchKinds.suite,
+    path,
+    stored,
+    { report: options.report, junit: options.junit },
+    session,
+  );
   const { report: _, ...withoutReport } = results;
   return hasReport ? results : withoutReport;
 }

@@ -4,7 +4,7 @@ import { setMaxListeners } from 'node:events';
 import { readOptions } from '../../engine/options/read-options.ts';
 import { type LibraryOptions, type Options, optionsOf, withDefaults } from '../../engine/options/table.ts';
 import { type Controls, type Session, splitControls } from '../../engine/progress.ts';
-import { checkStore } from '../../engine/runs/writable.ts';
+import { checkStore, checkWritable } from '../../engine/runs/writable.ts';
 import { SpecError } from '../../harness/diagnostics/bad-input.ts';
 import { withDeadline } from '../../harness/support/deadline.ts';
 import { plural } from '../../history/display.ts';
@@ -28,6 +28,7 @@ const suiteFields = [
   'queue',
   'store',
   'report',
+  'junit',
   'quiet',
 ] as const;
 
@@ -65,6 +66,7 @@ export async function exploreSuite(input: SuiteOptions): Promise<SuiteResults> {
   const options = withDefaults('explore', given);
   const { suite: command = '', workers, quiet, seed = randomInt(2 ** 31) } = options;
   checkStore(options.store);
+  if (options.junit !== undefined) checkWritable('--junit', options.junit);
   const startedAt = new Date().toISOString();
   const announce = (message: string): void => void (quiet || session.emit({ type: 'notice', message }));
   return withBuiltSuite({ command, workers, signal: session.signal, announce }, async (suite) => {

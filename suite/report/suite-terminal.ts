@@ -16,7 +16,7 @@ import {
   testNamer,
 } from './suite-text.ts';
 
-const shownMax = { findings: 20, tests: 10, outputLines: 12, threadLines: 30, lineLength: 240 };
+export const shownMax = { findings: 20, tests: 10, outputLines: 12, threadLines: 30, lineLength: 240 };
 
 /** The start of a stack trace, or of a framework's closing lines. The failure is named just before or in that line. */
 const endOfMessage = /^(?:panic: |fatal error: |SIGQUIT: |--- FAIL|failures:$|stack backtrace:|note: run with)/;
@@ -27,18 +27,22 @@ const indented = (lines: readonly string[], depth = 2): readonly string[] =>
 const limited = (lines: readonly string[], max: number): readonly string[] =>
   lines.length > max ? [...lines.slice(0, max), `and ${plural(lines.length - max, 'more line')}`] : lines;
 
-function excerptOf(output: string): readonly string[] {
+function excerptOf(output: string, linesMax: number): readonly string[] {
   const lines = outputLinesOf(output).filter((line) => line !== '');
   const crash = lines.findIndex((line) => /^(?:panic|fatal error): /.test(line));
-  const last = crash === -1 ? lines.findIndex((line) => endOfMessage.test(line)) : crash + shownMax.outputLines / 2;
+  const last = crash === -1 ? lines.findIndex((line) => endOfMessage.test(line)) : crash + Math.floor(linesMax / 2);
   const upToFailure = last === -1 ? lines : lines.slice(0, last + 1);
-  return upToFailure.slice(-shownMax.outputLines).map((line) => truncate(line, shownMax.lineLength));
+  return upToFailure.slice(-linesMax).map((line) => truncate(line, shownMax.lineLength));
 }
 
 /** The waiting threads say more than the output of a test that has not ended. */
-function describeEnd({ output, threads }: Pick<TestOutcome, 'output' | 'threads'>): readonly string[] {
-  if (threads.length > 0) return ['Waiting:', ...indented(limited(describeThreads(threads), shownMax.threadLines))];
-  const excerpt = excerptOf(output);
+export function describeEnd(
+  { output, threads }: Pick<TestOutcome, 'output' | 'threads'>,
+  linesMax = Infinity,
+): readonly string[] {
+  if (threads.length > 0)
+    return ['Waiting:', ...indented(limited(describeThreads(threads), Math.min(linesMax, shownMax.threadLines)))];
+  const excerpt = excerptOf(output, Math.min(linesMax, shownMax.outputLines));
   return excerpt.length === 0 ? [] : ['Output:', ...indented(excerpt)];
 }
 
@@ -46,19 +50,21 @@ function describeEnd({ output, threads }: Pick<TestOutcome, 'output' | 'threads'
 export const describeFailedRun = (run: Pick<TestOutcome, 'output' | 'threads'> & { variation: Variation }): string =>
   indented([...describeVariation(run.variation), ...describeEnd(run)]).join('\n');
 
-function describeFinding(
+/** @param linesMax limits the stalls, and separately the end of the run */
+export function describeFinding(
   name: string,
   test: TestResult,
   finding: StoredSuiteFinding,
   columns: number,
+  linesMax = Infinity,
 ): readonly string[] {
   const sentences = [`${describeRate(test)}.`, ...explainFinding(finding)].join(' ');
   return [
     '',
     `${name} ${displayText(headlineOf(finding))}`,
-    ...indented(describeVariation(finding.variation), 4),
+    ...indented(limited(describeVariation(finding.variation), linesMax), 4),
     ...wrap(sentences, columns, '  '),
-    ...indented(describeEnd(finding)),
+    ...indented(describeEnd(finding, linesMax)),
     `  reproduce  ${displayText(finding.reproduce)}`,
   ];
 }
@@ -78,12 +84,18 @@ function describeUndecided(tests: readonly TestResult[], nameOf: (test: TestResu
   return indented(omitted === 0 ? lines : [...lines, `and ${omitted} more, which the report lists`]);
 }
 
+/** A failure that needs only an order comes first, because it is likeliest to be a bug. */
+export const findingsOf = ({
+  tests,
+}: SuiteResults): readonly { readonly test: TestResult; readonly finding: StoredSuiteFinding }[] =>
+  tests
+    .flatMap((test) => test.findings.map((finding) => ({ test, finding })))
+    .sort((a, b) => Number(a.finding.needs === 'delay') - Number(b.finding.needs === 'delay'));
+
 export function renderSuite(results: SuiteResults, columns: number): string {
   const { valid, reason, tests, runs, seed, warnings, report, path } = results;
   const nameOf = testNamer(results);
-  const findings = tests.flatMap((test) => test.findings.map((finding) => ({ test, finding })));
-  // A failure that needs only an order is likeliest to be a bug.
-  findings.sort((a, b) => Number(a.finding.needs === 'delay') - Number(b.finding.needs === 'delay'));
+  const findings = findingsOf(results);
   const shown = findings.slice(0, shownMax.findings);
   const sections = testStatuses.flatMap((status) => {
     const own = tests.filter((test) => test.status === status);
