@@ -32,6 +32,8 @@ import type { ShrunkFinding } from './shrink-finding.ts';
 
 /** This leaves five of a screen's 40 rows for the end of a search. */
 const rowsMax = 35;
+/** This also leaves room for the progress. */
+const applicationRowsMax = 32;
 const violationLinesMax = 8;
 const faultLinesMax = 4;
 /** A longer trace is unlikely to fit. */
@@ -51,9 +53,9 @@ export function renderFindingScreen(finding: ShrunkFinding, terminal: Terminal):
     return `${wrap(displayText(`determinism: ${violation.reason}`), terminal.columns).join('\n')}\n${describeFinding(finding, terminal)}`;
   if (isApplicationFinding(finding))
     return largestFitting(
-      (size) => describeApplicationFinding(withShorterTrace(finding, size), terminal),
+      (size) => describeApplicationFinding(finding, terminal, undefined, size),
       sectionSizes,
-      rowsMax,
+      applicationRowsMax,
       terminal,
     );
   const quotes: Section = (linesMax) =>
@@ -69,13 +71,6 @@ export function renderFindingScreen(finding: ShrunkFinding, terminal: Terminal):
     return writer.toString();
   };
   return largestFitting(render, sectionSizes, rowsMax, terminal);
-}
-
-function withShorterTrace({ small, stored }: ShrunkFinding, linesMax: number): ShrunkFinding {
-  const outcome = stored.outcome!;
-  const { trace } = outcome.results;
-  const results = { ...outcome.results, ...(trace && { trace: limitedToEnd(trace, linesMax) }) };
-  return { small, stored: { ...stored, outcome: { ...outcome, results } } };
 }
 
 function writeViolation(writer: SummaryWriter, finding: ShrunkFinding, { columns }: Terminal): void {

@@ -9,6 +9,7 @@ import type { Results } from '../../harness/results/results.ts';
 import { isScenarioFault } from '../../harness/scenarios/scenario.ts';
 import { episodeFaultsOf } from '../../harness/schedule/episodes/episode-syntax.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
+import { maskedEntry } from '../../harness/secrets/spec-secrets.ts';
 import { isFaultOp } from '../../harness/spec/fault.ts';
 import { displayText, plural } from '../../history/display.ts';
 import { renderApplicationSummary } from '../../reports/application/application-terminal.ts';
@@ -16,7 +17,7 @@ import { isApplicationRun } from '../../reports/application/run-text.ts';
 import { describeClusterCause, hasClusterCause, hasOnlyNativeNodes } from '../../reports/explain/cluster-cause-text.ts';
 import { worstAnomaly } from '../../reports/explain/verdict.ts';
 import { renderClusterSummary } from '../../reports/terminal/cluster-summary.ts';
-import type { Terminal } from '../../reports/terminal/summary-writer.ts';
+import { limited, type Terminal } from '../../reports/terminal/summary-writer.ts';
 import { renderSummary } from '../../reports/terminal/terminal.ts';
 import type { TestedRun } from '../runs/perform.ts';
 import type { ShrunkFinding, ShrunkRun } from './shrink-finding.ts';
@@ -92,11 +93,17 @@ export function needsNoTrace({ spec, results }: TestedRun): boolean {
 export const isApplicationFinding = ({ stored: { outcome, violation } }: ShrunkFinding): boolean =>
   outcome?.results.valid === false && violation?.checker !== 'determinism' && isApplicationRun(outcome);
 
-/** @param reproduce replaces the command if no command line can name the test */
+const faultsOnScreenMax = 4;
+
+/**
+ * @param reproduce replaces the command if no command line can name the test
+ * @param linesMax limits the failures with their cause or trace
+ */
 export function describeApplicationFinding(
   { small, stored }: ShrunkFinding,
   terminal: Terminal,
   reproduce?: string,
+  linesMax?: number,
 ): string {
   const { spec, hitRate, isSmallest } = small;
   const outcome = stored.outcome!;
@@ -105,11 +112,15 @@ export function describeApplicationFinding(
     hitRate === undefined
       ? `ftest ${shellWord(spec.target)} --schedule ${schedule}`
       : `ftest replay ${schedule}${commandFlagOf(small)}`;
+  const allFaults = (spec.schedule?.faults ?? []).map((entry) => `Fault: ${maskedEntry(entry)}`);
+  const faults = linesMax === undefined ? allFaults : limited(allFaults, faultsOnScreenMax);
+  const { cause, trace = [] } = outcome.results;
+  // An abridged trace may leave out the faults.
+  const mayHideFaults = linesMax !== undefined && cause === undefined && trace.length > linesMax / 2;
   const conclusions = [
     ...describeHalfOpen(outcome.results.halfOpenConnections),
-    ...(hitRate === undefined
-      ? neededFaultsOf(small, outcome)
-      : [...(spec.schedule?.faults ?? []).map((text) => `Fault: ${text}`), describeHitRate(hitRate)]),
+    ...(hitRate !== undefined || mayHideFaults ? faults : []),
+    ...(hitRate === undefined ? neededFaultsOf(small, outcome) : [describeHitRate(hitRate)]),
     ...(isSmallest
       ? []
       : ['Shrinking did not finish. To continue, pass the folder of this run to the command shrink.']),
@@ -117,7 +128,7 @@ export function describeApplicationFinding(
     ...missingSourceLines(small),
   ];
   const results = { ...outcome.results, reproduce: reproduce ?? command, warnings: [] };
-  return renderApplicationSummary({ ...outcome, results }, terminal, conclusions);
+  return renderApplicationSummary({ ...outcome, results }, terminal, conclusions, linesMax);
 }
 
 /** Shrinking cannot remove the faults that a scenario injects itself, so it shows nothing about them. */

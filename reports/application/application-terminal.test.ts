@@ -4,9 +4,11 @@ import { renderRace } from '../../races/report/races-terminal.ts';
 import { sampleFinding } from '../../races/report/testing/sample-races.ts';
 import { renderHtml } from '../html/html.ts';
 import { ProgressTracker, progressLine } from '../terminal/progress.ts';
+import { rowCountOf } from '../terminal/screen.ts';
 import { describeSearch, describeSpeed } from '../terminal/search-progress.ts';
 import { renderSummary } from '../terminal/terminal.ts';
 import { protocolVocabulary, sampleApplication, sampleCause } from '../testing/sample-application.ts';
+import { renderApplicationSummary } from './application-terminal.ts';
 
 const terminal = { colours: false, columns: 100 };
 const { results, spec } = sampleApplication();
@@ -73,4 +75,15 @@ test('a long failure and a long cause fit on one screen, with every step and its
     expect(text.trimEnd().split('\n').length).toBeLessThanOrEqual(30);
     for (const i of steps.keys()) expect(text).toMatch(new RegExp(`SELECT ${i}\n.*file${i}.ts:0`));
   }
+});
+
+test.for([
+  ['cause', { cause: { ...sampleCause, steps: Array(8).fill(sampleCause.steps).flat() } }],
+  ['trace', { cause: undefined, trace: Array(200).fill('0.001 s  Request 1 → app1: POST /deposits') }],
+])('many long failures with a long %s can be limited to a part of the screen', ([, fields]) => {
+  const message = 'expected 10 to be 20\n'.repeat(100);
+  const checkers = { scenario: { ...scenario, message }, assertions: { valid: false, violated: Array(9).fill(rule) } };
+  const run = sampleApplication({ checkers, ...fields });
+  expect(rowCountOf(renderApplicationSummary(run, terminal, []), terminal)).toBeGreaterThan(40);
+  expect(rowCountOf(renderApplicationSummary(run, terminal, [], 20), terminal)).toBeLessThanOrEqual(27);
 });

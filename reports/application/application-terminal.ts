@@ -25,6 +25,7 @@ import {
 /** A failure keeps this many lines even if its cause fills the screen. The report has all of them. */
 const failureLinesMin = 8;
 const failureLinesMax = 60;
+const eventLinesMin = 5;
 const lineLengthMax = 1000;
 const cellLengthMax = 40;
 
@@ -35,11 +36,13 @@ const workflowCommand = /^\s*(?=::|##\[)/;
  * Renders the summary, with a trailing newline.
  *
  * @param conclusions the lines on what shrinking has shown. A shrunk run leaves out the details of its setup.
+ * @param linesMax limits the failures with their cause or trace. The report has all lines.
  */
 export function renderApplicationSummary(
   run: ApplicationRun,
   terminal: Terminal,
   conclusions?: readonly string[],
+  linesMax?: number,
 ): string {
   const { results, spec } = run;
   const { valid, cause, trace, store, report, seed } = results;
@@ -48,7 +51,8 @@ export function renderApplicationSummary(
   if (valid === true) {
     writer.paragraph(`${describePass(run)}.`, '  ', '  ', 'bold');
     for (const sentence of untestedBy(results)) writer.paragraph(sentence, '  ');
-  } else for (const line of explanationLines(run, terminal)) writer.line(line.replace(workflowCommand, '$&| '));
+  } else
+    for (const line of explanationLines(run, terminal, linesMax)) writer.line(line.replace(workflowCommand, '$&| '));
   for (const line of conclusions ?? []) writer.paragraph(line, '  ');
   for (const checks of describeSkipped(results.skippedChecks))
     writer.paragraph(`Skipped: ${checks}`, '  ', '  ', 'yellow');
@@ -71,28 +75,37 @@ export function renderApplicationSummary(
 }
 
 /** Returns the failures, followed by their cause, or otherwise by the trace. */
-function explanationLines(run: ApplicationRun, terminal: Terminal): readonly string[] {
+function explanationLines(run: ApplicationRun, terminal: Terminal, linesMax: number | undefined): readonly string[] {
   const { cause, trace = [], headline } = run.results;
-  const failures = failuresOf(run).map((failure) => failureLines(failure, terminal));
+  const failures = failuresOf(run).map((failure) =>
+    failureLines(failure, terminal, linesMax === undefined ? lineLengthMax : 2 * terminal.columns),
+  );
   // A test command prints its result last.
   const limit = specOptions(run.spec).test === undefined ? limited : limitedToEnd;
-  const within = (linesMax: number): readonly string[] =>
-    failures.flatMap((lines) => limit(lines, Math.max(4, Math.floor(linesMax / failures.length))));
+  const within = (room: number): readonly string[] => {
+    const all = failures.flatMap((lines) => limit(lines, Math.max(4, Math.floor(room / failures.length))));
+    return linesMax === undefined ? all : limited(all, room);
+  };
+  const fitted = (lines: readonly string[], room: number): readonly string[] =>
+    linesMax === undefined ? lines : limitedToEnd(lines, Math.max(eventLinesMin, room));
+  const failureRoom = within(failureLinesMin).length;
   if (cause === undefined) {
     const context = headline?.context === undefined ? [] : wrap(headline.context, terminal.columns, '  ');
-    const events = trace.length === 0 ? context : ['', '  Trace:', ...trace.map((line) => `  ${line}`)];
-    return [...within(failureLinesMax), ...events];
+    const room = linesMax ?? Infinity;
+    const steps = fitted(trace, room - failureRoom - 2).map((line) => `  ${line}`);
+    const events = trace.length === 0 ? context : ['', '  Trace:', ...steps];
+    return [...within(Math.max(failureLinesMin, Math.min(failureLinesMax, room - events.length))), ...events];
   }
   // The verdict and the gap take a line each.
-  const room = screenLines - 2;
-  const reasons = causeLines(cause, terminal, room - within(failureLinesMin).length);
+  const room = linesMax === undefined ? screenLines - 2 : linesMax - 1;
+  const reasons = fitted(causeLines(cause, terminal, room - failureRoom), room - failureRoom);
   return [...within(Math.max(failureLinesMin, room - reasons.length)), '', ...reasons];
 }
 
-function failureLines({ title, lines, rows, note }: Failure, terminal: Terminal): readonly string[] {
+function failureLines({ title, lines, rows, note }: Failure, terminal: Terminal, lengthMax: number): readonly string[] {
   const writer = new SummaryWriter(terminal);
   const quoted = lines.map((line) => {
-    const text = `    ${truncate(line, lineLengthMax)}`.trimEnd();
+    const text = `    ${truncate(line, lengthMax)}`.trimEnd();
     const side = diffSideOf(line, lines);
     return side === undefined ? text : writer.styled(side === 'added' ? 'green' : 'red', text);
   });
