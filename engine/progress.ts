@@ -103,6 +103,8 @@ export interface Session {
   /** Whether the caller passed `onProgress`. */
   readonly isObserved: boolean;
   readonly commandLine: string | undefined;
+  /** During a search, the path of its folder within the store. */
+  readonly search?: string;
 }
 
 /** Separates the controls from the rest of a function's input. */

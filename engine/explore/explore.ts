@@ -11,11 +11,12 @@ import { testsCluster } from '../../harness/systems/target-kind.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import { weakerGuaranteeOf } from '../../reports/cluster/cluster-facts.ts';
+import { pathInStoreOf } from '../../reports/store/store.ts';
 import { nodeSupportOf } from '../../runtime/sim/nodejs/node-support.ts';
 import type { LibraryOptions } from '../options/table.ts';
 import { type Controls, type Session, splitControls } from '../progress.ts';
 import { checkQueueable } from '../runs/run-many.ts';
-import { checkStore } from '../runs/writable.ts';
+import { checkStore, checkWritable } from '../runs/writable.ts';
 import { withCheckpoints } from '../simulator/checkpoints.ts';
 import { withRestarts } from '../simulator/restarts.ts';
 import type { Parts } from '../spec/parts.ts';
@@ -27,7 +28,7 @@ import { startQueuedJobs } from './queued-jobs.ts';
 import { ReachedFunctions } from './reached-functions.ts';
 import { realTimeMode } from './real-time-mode.ts';
 import { Search } from './search.ts';
-import { SearchRecord } from './search-record.ts';
+import { SearchRecord, searchFolderOf } from './search-record.ts';
 import { storedCommandOf } from './shrink-finding.ts';
 import { simulatedMode } from './simulated-mode.ts';
 import { controlSettingOf, describeSkipped, skippedWorkloads } from './workload-checks.ts';
@@ -74,14 +75,17 @@ export async function explore<State, Config, B extends Body, D extends Descripti
 
 async function searchAndShrink(
   prepared: PreparedTest<'explore'>,
-  session: Session,
+  caller: Session,
   hasCheckpoints: boolean,
   corpus: StoredCorpus | undefined,
 ): Promise<ExploreResults> {
   const { spec, options, test } = prepared;
   const { queue, quiet } = options;
+  const folder = searchFolderOf(spec);
+  const session = { ...caller, search: pathInStoreOf(folder) };
   if (queue !== undefined) checkQueueable(prepared);
   checkStore(options.store);
+  if (options.junit !== undefined) checkWritable('--junit', options.junit);
   const mode = capabilitiesOf(spec.runtime).deterministic
     ? await simulatedMode(prepared, session, hasCheckpoints)
     : await realTimeMode(prepared, session);
@@ -116,7 +120,7 @@ async function searchAndShrink(
     const search = new Search(exploration, functions.measuring(searchers), policy, options, session);
     const emitSnapshot = (): unknown => session.emit({ type: 'search', snapshot: search.snapshot() });
     const timer = session.isObserved && !quiet ? setInterval(emitSnapshot, snapshotEveryMs) : undefined;
-    const record = new SearchRecord(prepared);
+    const record = new SearchRecord(prepared, folder);
     const afterRound = (finished: readonly Job[]): void => {
       record.addRound(exploration, finished);
       continuation?.afterRound(search);

@@ -16,19 +16,29 @@ async function search(options, store) {
 }
 
 test('a search without a finding stores its reports, and becomes the latest', async () => {
-  const { path, report, workloads } = await search(pass, 'passed');
+  const { path, report, workloads } = await search(`${pass} --junit copy.xml`, 'passed');
+  expect(readFileSync(join(cwd, 'copy.xml'), 'utf8')).toBe(readFileSync(join(cwd, path, 'junit.xml'), 'utf8'));
   expect(readdirSync(join(cwd, path)).sort()).toEqual(['explore-search.json', 'index.html', 'junit.xml']);
   expect(latestIn('passed')).toBe(realpathSync(join(cwd, path)));
   expect(workloads).toEqual(['echo']);
   expect(readFileSync(join(cwd, report), 'utf8')).toContain('<polyline');
 });
 
-test("after a finding, the latest is the finding's run, to which the page links", async () => {
+test("after a finding, the latest is the finding's run, and the two pages link to each other", async () => {
   const bug = 'raft --bug reads-from-followers --workload register --nemesis none --time-limit 1 --rate 20 --seed 1';
   const { path, report, findings } = await search(`${bug} --shrink-for 0.1`, 'failed');
   expect(latestIn('failed')).toBe(realpathSync(join(cwd, findings[0].shrunk.store)));
   const [, link] = /href="(\.\.[^"]*)"/.exec(readFileSync(join(cwd, report), 'utf8'));
   expect(existsSync(join(cwd, path, link))).toBe(true);
+  const searchOfRun = () => {
+    const [, back] = /class="to-search" href="([^"]*)"/.exec(
+      readFileSync(join(latestIn('failed'), 'index.html'), 'utf8'),
+    );
+    return join(latestIn('failed'), back);
+  };
+  expect(searchOfRun()).toBe(realpathSync(join(cwd, report)));
+  await ftest('report failed/latest');
+  expect(searchOfRun()).toBe(realpathSync(join(cwd, report)));
   for (const command of ['check failed/latest', 'check failed']) expect((await ftest(command)).code, command).toBe(1);
 });
 

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import type { Exploration } from '../../explore/exploration.ts';
 import type { Job } from '../../explore/runs/job.ts';
 import { withOutputMasked } from '../../harness/secrets/secrets.ts';
-import { nodeIdsOf } from '../../harness/spec/spec.ts';
-import { createUnlinkedFolder, makeLatest } from '../../reports/store/store.ts';
+import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
+import { createUnlinkedFolder, type FolderName, makeLatest } from '../../reports/store/store.ts';
 import type { Session } from '../progress.ts';
 import { searchKinds } from '../search-kinds.ts';
 import { storeSearch } from '../searches/stored-search.ts';
@@ -17,9 +17,16 @@ import type { CoverageSample, StoredExploration } from './report/stored-explorat
 /** Beyond this, every other sample is dropped. */
 const samplesMax = 400;
 
+/** Names the folder of a search that starts now. Its runs are stored first, and link to it. */
+export const searchFolderOf = ({ target, seed }: TestSpec): FolderName => ({
+  series: `${target}-explore`,
+  startedAt: new Date().toISOString(),
+  seed,
+});
+
 export class SearchRecord {
   readonly #prepared: PreparedTest<'explore'>;
-  readonly #startedAt = new Date().toISOString();
+  readonly #folder: FolderName;
   readonly #beganMs = performance.now();
   readonly #workloads = new Set<string>();
   readonly #nodeCounts = new Set<number>();
@@ -27,8 +34,9 @@ export class SearchRecord {
   #rounds = 0;
   #roundsPerSample = 1;
 
-  constructor(prepared: PreparedTest<'explore'>) {
+  constructor(prepared: PreparedTest<'explore'>, folder: FolderName) {
     this.#prepared = prepared;
+    this.#folder = folder;
   }
 
   addRound({ progress, unreachedCode }: Exploration, finished: readonly Job[]): void {
@@ -56,19 +64,19 @@ export class SearchRecord {
   async store(given: ExploreResults, { emit, commandLine }: Session): Promise<ExploreResults> {
     const { spec, options, test } = this.#prepared;
     try {
-      const name = { series: `${spec.target}-explore`, startedAt: this.#startedAt, seed: spec.seed };
-      const path = createUnlinkedFolder(options.store, name);
+      const path = createUnlinkedFolder(options.store, this.#folder);
       const results = { ...given, path, ...(options.report && { report: join(path, 'index.html') }) };
       const search: StoredExploration = {
         results,
-        startedAt: this.#startedAt,
+        startedAt: this.#folder.startedAt,
         runtime: spec.runtime,
         coveragePoints: test.system.kind === 'state-machine' ? test.system.coveragePoints : {},
         timeline: this.#timeline,
         commandLine,
         versions: { ftest: version, build },
       };
-      await storeSearch(searchKinds.explore, path, withOutputMasked(search), { report: options.report });
+      const files = { report: options.report, junit: options.junit };
+      await storeSearch(searchKinds.explore, path, withOutputMasked(search), files);
       // `replay`, `shrink`, and `check` need a run.
       const hasStoredRun = given.findings.length > 0 || given.abortedRuns || given.nearMisses;
       if (!hasStoredRun) makeLatest(options.store, path);

@@ -47,7 +47,15 @@ export async function report(input: ReportOptions): Promise<ReportResults> {
   signal.throwIfAborted();
   const results = withHeadline(stored, history);
   const steps = { ...(await loadSteps(run.path)), ...(!source && { excerpts: {} }) };
-  const html = renderHtml({ results, spec, history, messages, ...steps, logs: readNodeLogs(run.path) });
+  const html = renderHtml({
+    results,
+    spec,
+    history,
+    messages,
+    search: run.search,
+    ...steps,
+    logs: readNodeLogs(run.path),
+  });
   return rewrite(run, html, renderJunit([{ results, spec }]));
 }
 

@@ -34,7 +34,7 @@ export interface StoreOptions {
   readonly source?: boolean;
 }
 
-export type Origin = Pick<Session, 'commandLine'> & StoreObserver;
+export type Origin = Pick<Session, 'commandLine' | 'search'> & StoreObserver;
 
 /** Observes a run, and adds what it saw to the outcome before that is stored. */
 export interface Explainer {
@@ -109,13 +109,14 @@ export async function withMessagesNearViolation(
   return rerun.messages === undefined ? outcome : { ...outcome, messages: rerun.messages };
 }
 
-const originOf = (spec: TestSpec, { commandLine }: Origin): RunOrigin => ({
+const originOf = (spec: TestSpec, { commandLine, search }: Origin): RunOrigin => ({
   spec: maskedSpec(spec),
   versions: { ftest: version, ...(build && { build }), node: process.versions.node },
   processor: process.arch,
   ...(spec.simulator !== undefined && { workingFolder: process.cwd() }),
   commandLine: maskSecrets(commandLine ?? reproduceCommand(spec)),
   startedAt: new Date().toISOString(),
+  ...(search !== undefined && { search }),
 });
 
 /** Creates the folder of a run whose verdict is not known yet. Throws StoreNotWritable. */
@@ -198,7 +199,7 @@ export async function store(run: StoredRun, exact: TestedRun, options: StoreOpti
   if (options.report && !run.hasFailed) {
     const { renderHtml, timeOfInterest, messagesAround } = await import('../../reports/html/html.ts');
     const { readNodeLogs } = await import('../../reports/html/node-logs.ts');
-    const input = { results, spec: maskedSpec(spec), history };
+    const input = { results, spec: maskedSpec(spec), history, search: run.origin.search };
     const messages =
       outcome.messages === undefined ? undefined : messagesAround(outcome.messages, timeOfInterest(input));
     if (messages !== undefined) run.writeFile('messages.json', `${JSON.stringify(messages)}\n`);

@@ -27,6 +27,7 @@ const faultsListedMax = 200;
 
 interface PageInput extends ApplicationRun, StoredSteps {
   readonly logs?: NodeLogs;
+  readonly search?: string | undefined;
 }
 
 export function renderApplicationPage(input: PageInput, assets: PageAssets): string {
@@ -41,7 +42,7 @@ export function renderApplicationPage(input: PageInput, assets: PageAssets): str
   return renderPage(
     {
       title: `${wordOf[`${valid}`]}: ${target} ${workload}, seed ${seed}`,
-      ...renderShell({ valid, identity, views, keys: laneViewKeys }),
+      ...renderShell({ valid, identity, views, keys: laneViewKeys, search: input.search }),
       data: new Map(viewer === undefined ? [] : [viewer.data]),
     },
     assets,

@@ -211,6 +211,18 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     expect(complaints).toEqual([]);
   });
 
+  test("a run's report links to that of its search, even on a narrow screen", async () => {
+    const { page, complaints } = await openPage(
+      renderHtml({ ...sampleApplication(), search: 'kv-explore/1-2' }, assets),
+    );
+    await page.setViewportSize({ width: 400, height: 800 });
+    const link = page.getByRole('link', { name: 'Report of the search' });
+    expect(await link.getAttribute('href')).toBe('../../kv-explore/1-2/index.html');
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(400);
+    expect(complaints).toEqual([]);
+    await page.close();
+  });
+
   test('the steps of a race can be selected, unfolded, and searched, even if there are 10,000', async () => {
     const text = '</script><img src=x>';
     const noise = Array.from({ length: 10_000 }, (_, i) => step(0, `SELECT ${i} ${text}`));

@@ -33,6 +33,8 @@ export interface ReportInput extends StoredSteps {
   /** The message log, if the runtime recorded one. */
   readonly messages?: RecordedMessages | undefined;
   readonly logs?: NodeLogs;
+  /** The folder of the run's search, relative to the store. */
+  readonly search?: string | undefined;
 }
 
 /** Returns the time of the most important problem, or otherwise of the first fault, in milliseconds. */
@@ -68,7 +70,7 @@ export function renderHtml(input: ReportInput, assets: PageAssets = builtAssets(
   return renderPage(
     {
       title: `${wordOf[`${valid}`]}: ${target} ${workload}, seed ${seed}`,
-      ...renderShell({ valid, identity, views }),
+      ...renderShell({ valid, identity, views, search: input.search }),
       data: new Map([
         ['data', encodeTimeline(timeline, spans)],
         ['drawings', drawings.encode()],

@@ -62,15 +62,24 @@ export interface Report {
   readonly views: readonly Pane[];
   /** Default: the keys of a run's report. */
   readonly keys?: KeyHelp;
+  /** The folder of the search that has stored the run. */
+  readonly search?: string | undefined;
 }
 
+/** Returns the address of another report of the same store. It is relative, so that it also works in a CI artifact and in `ftest serve`. */
+export const addressOfReport = (folder: string): string =>
+  `../../${folder.split(/[\\/]/).slice(-2).map(encodeURIComponent).join('/')}/index.html`;
+
+const searchLink = (folder: string | undefined): Part =>
+  folder === undefined ? null : markup`<a class="to-search" href="${addressOfReport(folder)}">Report of the search</a>`;
+
 /** Returns the `banner` and the `body` of a report's page. */
-export function renderShell({ valid, identity: [name = '', ...rest], views, keys = timelineKeys }: Report): {
+export function renderShell({ valid, identity: [name = '', ...rest], views, keys = timelineKeys, search }: Report): {
   banner: Markup;
   body: Markup;
 } {
   return {
-    banner: markup`<header class="top ${classOf[`${valid}`]}"><h1><span class="sign" aria-hidden="true">${verdictSign(valid)}</span>${wordOf[`${valid}`]}</h1><p class="identity">${name}${rest.map((part) => markup`<span>${part}</span>`)}</p>${links('Views', views)}${help(keys)}</header>`,
+    banner: markup`<header class="top ${classOf[`${valid}`]}"><h1><span class="sign" aria-hidden="true">${verdictSign(valid)}</span>${wordOf[`${valid}`]}</h1><p class="identity">${name}${rest.map((part) => markup`<span>${part}</span>`)}</p>${searchLink(search)}${links('Views', views)}${help(keys)}</header>`,
     body: contents(views),
   };
 }

@@ -230,10 +230,11 @@ function sendHtml(response: ServerResponse, html: string, status = 200, policy =
 async function reportOf(folder: string, openSearch: OpenSearch): Promise<string> {
   const search = await openSearch(folder);
   if (search !== undefined) return search.renderPage({ source: true });
-  const { results, spec, historyPath, messages } = readRun(folder);
+  const run = readRun(folder);
+  const { results, spec, historyPath, messages } = run;
   if (results === undefined) throw notFound('report for this unfinished run');
   const history = await readHistory(historyPath);
-  const recorded = { messages, logs: readNodeLogs(folder), ...(await loadSteps(folder)) };
+  const recorded = { messages, search: run.search, logs: readNodeLogs(folder), ...(await loadSteps(folder)) };
   return renderHtml({ results: withHeadline(results, history), spec, history, ...recorded });
 }
 

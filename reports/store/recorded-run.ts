@@ -23,6 +23,8 @@ export interface RunOrigin {
   readonly commandLine: string;
   /** An ISO 8601 timestamp in UTC, with milliseconds. */
   readonly startedAt: string;
+  /** The folder of the search that has stored the run, relative to the store. */
+  readonly search?: string;
 }
 
 /** Thrown if a folder is not a stored run or its files are damaged. The command line exits with 254. */

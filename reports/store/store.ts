@@ -431,6 +431,10 @@ export interface FolderName {
   readonly seed: number;
 }
 
+/** Returns the path of such a folder within its store, unless that name is already taken. */
+export const pathInStoreOf = ({ series, startedAt, seed }: FolderName): string =>
+  `${fileName(series)}/${folderTime(startedAt)}-${seed}`;
+
 /** Creates a folder without making it the store's `latest`, and returns its path. */
 export function createUnlinkedFolder(storeDir: string, { series, startedAt, seed }: FolderName): string {
   const parent = join(storeDir, fileName(series));

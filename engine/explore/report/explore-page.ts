@@ -6,7 +6,7 @@ import { functionCoverageView } from '../../../reports/html/functions-page.ts';
 import { renderChart } from '../../../reports/html/latency-charts.ts';
 import { markup, type Part } from '../../../reports/html/markup.ts';
 import { builtAssets, renderPage, section, table, truncationHint, wordOf } from '../../../reports/html/page.ts';
-import { facts, signed, verdictLabel } from '../../../reports/html/shell.ts';
+import { addressOfReport, facts, signed, verdictLabel } from '../../../reports/html/shell.ts';
 import { observationRowsOf } from '../../../reports/terminal/observations-text.ts';
 import { situationRowsOf } from '../../../reports/terminal/situations-text.ts';
 import type { ExploreFinding, ExploreResults } from '../explore-results.ts';
@@ -30,7 +30,7 @@ const code = (text: string | undefined): Part => (text ? markup`<code>${displayT
 const withCode = (text: string): Part =>
   text.split(/`([^`]+)`/).map((part, index) => (index % 2 === 1 ? code(part) : displayText(part)));
 
-const command = (text: string): Part => markup`<pre class="trace" tabindex="0">${displayText(text)}</pre>`;
+const command = (text: string): Part => markup`<pre class="trace command">${displayText(text)}</pre>`;
 
 /** Renders nothing without rows. Strings may be the user's text. */
 function titledTable(
@@ -44,11 +44,8 @@ function titledTable(
   return [markup`<h3>${title}</h3>`, table(title, head, shown, numbersFrom), truncationHint(shown.length, rows.length)];
 }
 
-/** Links to a run of the same store. The link is relative, so that it also works in a CI artifact and in `ftest serve`. */
-function runLink(store: string, text: string): Part {
-  const folders = store.split(/[\\/]/).slice(-2).map(encodeURIComponent);
-  return markup`<a href="../../${folders.join('/')}/index.html">${displayText(text)}</a>`;
-}
+const runLink = (store: string, text: string): Part =>
+  markup`<a href="${addressOfReport(store)}">${displayText(text)}</a>`;
 
 function limitsView(title: string, limits: readonly Limit[]): Part {
   const items = limits.map(
@@ -57,16 +54,21 @@ function limitsView(title: string, limits: readonly Limit[]): Part {
   return items.length === 0 ? null : markup`<h3>${title}</h3><ul>${items}</ul>`;
 }
 
+/** Several workloads can show violations that have the same headline. */
+const workloadOf = ({ shrunk }: ExploreFinding): string =>
+  shrunk?.workload ? displayText(`, in ${shrunk.workload}`) : '';
+
 function overview(results: ExploreResults): Part {
   const findings = results.findings.map(
-    (finding, index) => markup`<li><a href="#finding-${index + 1}">${displayText(headlineOfFinding(finding))}</a></li>`,
+    (finding, index) =>
+      markup`<li><a href="#finding-${index + 1}">${displayText(headlineOfFinding(finding))}</a>${workloadOf(finding)}</li>`,
   );
   const tested = testedBy(results).map(([label, text]) => [capitalize(label), displayText(text)] as const);
   return [
     section(
       'shown',
       'What the search showed',
-      findings.length > 0 ? markup`<ul>${findings}</ul>` : null,
+      findings.length > 0 ? markup`<ol>${findings}</ol>` : null,
       facts(tested),
     ),
     section(
@@ -81,6 +83,7 @@ function overview(results: ExploreResults): Part {
 
 function faultsView({ progress, situations, untriedSituations, observations, sites = [] }: ExploreResults): Part {
   const faults = Object.entries(progress.faults).sort(([, a], [, b]) => b - a);
+  const counts = faults.map(([name, count]) => markup`<li>${displayText(name)} <b>${displayCount(count)}</b></li>`);
   const siteRows = sites
     .toSorted((a, b) => a.faults.length - b.faults.length)
     .map(({ site, faults }) => [code(site), faults.join(', ') || 'none']);
@@ -88,13 +91,9 @@ function faultsView({ progress, situations, untriedSituations, observations, sit
   return section(
     'faults',
     'Faults and situations',
-    faults.length === 0 ? markup`<p>No run had a fault.</p>` : null,
-    titledTable(
-      'Faults',
-      ['Fault', 'Injected'],
-      faults.map(([name, count]) => [name, displayCount(count)]),
-      1,
-    ),
+    faults.length === 0
+      ? markup`<p>No run had a fault.</p>`
+      : markup`<h3>Injected faults</h3><ul class="fault-counts">${counts}</ul>`,
     titledTable(
       'Situations',
       ['Situation', 'Outcome'],
@@ -214,7 +213,7 @@ function findingView(finding: ExploreFinding, index: number): Part {
   ];
   if (hitRate !== undefined) rows.push(['Reproduced', `in ${hitRate.hits} of ${plural(hitRate.runs, 'run')}`]);
   return [
-    markup`<h3 id="finding-${index + 1}">${signed(false, displayText(headlineOfFinding(finding)))}</h3>`,
+    markup`<h3 id="finding-${index + 1}">${signed(false, displayText(`${index + 1}. ${headlineOfFinding(finding)}`))}${workloadOf(finding)}</h3>`,
     facts(rows),
     command(shrunk?.reproduce ?? reproduce),
   ];
