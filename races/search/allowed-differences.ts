@@ -27,7 +27,7 @@ export const allowedDifference = (pair: Pair, [difference]: readonly TableDiffer
   useIn(pair, () => difference && `${difference.table}: ${describeTable(maskedTable(difference), 'in a serial run')}`);
 
 export const allowedReply = (pair: Pair, { status, body }: Reply): AllowanceUse =>
-  useIn(pair, () => `the reply ${status}${body == null ? '' : ` ${display(withCredentialsMasked(body) as Json)}`}`);
+  useIn(pair, () => `the reply is ${status}${body == null ? '' : ` ${display(withCredentialsMasked(body) as Json)}`}`);
 
 /** Returns the first change in one of the places, with its column unless the place is a whole table. */
 export function firstChangeIn(
