@@ -9,22 +9,33 @@ import { totalQueue } from '../checkers/properties/total-queue.ts';
 import { each, eachThread, nothing } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import { freshNumbers, stream } from '../harness/generators/run-memory.ts';
+import { specOptions } from '../harness/options/spec-options.ts';
 import type { Workload } from '../harness/parts/test-parts.ts';
+import type { Random } from '../harness/support/random.ts';
+import { nsPerMs } from '../history/time-units.ts';
 
 const freshElement = freshNumbers();
 
 const enqueue = (context: Context): OpDraft => ({ f: 'enqueue', value: freshElement(context) });
 const dequeue: OpDraft = { f: 'dequeue', value: null };
 
+/** A client that keeps getting errors at once would otherwise fill the history until the time limit. */
+const retries = { withoutPauseMax: 20, pauseMs: 200 };
+
 /** Dequeues until the queue is empty. */
-const drain: Generator = {
-  op(context) {
-    return context.free.length === 0 ? ['pending', this] : [dequeue, this];
-  },
-  update(_context, { f, type, value }) {
-    return f === 'dequeue' && type === 'ok' && value === null ? nothing : this;
-  },
-};
+function drain(failures = 0, resumesAtNs = 0): Generator {
+  return {
+    op(context) {
+      if (context.free.length === 0) return ['pending', this];
+      return [resumesAtNs > context.time ? { ...dequeue, time: resumesAtNs } : dequeue, this];
+    },
+    update(_context, { f, type, value, time }) {
+      if (f !== 'dequeue' || type === 'invoke') return this;
+      if (type === 'ok') return value === null ? nothing : drain();
+      return drain(failures + 1, failures < retries.withoutPauseMax ? 0 : time + retries.pauseMs * nsPerMs);
+    },
+  };
+}
 
 export const queueWorkload: Workload = {
   name: 'queue',
@@ -32,14 +43,17 @@ export const queueWorkload: Workload = {
   service: 'queue',
   lastingOp: 'enqueue',
   checksAnyOps: true,
-  create() {
+  create({ spec }) {
+    const { reads } = specOptions(spec);
+    const enqueues = (random: Random): boolean =>
+      reads === undefined ? random.chance(1, 2) : !random.chance(reads, 100);
     return {
-      generator: each((context) => (context.stream(stream).chance(1, 2) ? enqueue(context) : dequeue)),
+      generator: each((context) => (enqueues(context.stream(stream)) ? enqueue(context) : dequeue)),
       probes: [
         { f: 'enqueue', generator: each(enqueue) },
         { f: 'dequeue', generator: each(() => dequeue) },
       ],
-      finalReads: eachThread(drain),
+      finalReads: eachThread(drain()),
       checkers: [totalQueue({ exactlyOnce: true }), linearizable({ model: fifoQueue() })],
     };
   },

@@ -192,10 +192,10 @@ const rows = {
   reads: {
     flags: '--reads <percent>',
     group: 'Workload',
-    help: 'the percentage of register ops that are reads (default: 50)',
+    help: 'the percentage of ops that are reads of registers, or dequeues (default: 50)',
     commands: ['test', 'explore'],
     isExplored: true,
-    misuse: needsWorkload('registers', ['register', 'key-value', 'durable']),
+    misuse: needsWorkload('registers and queues', ['register', 'key-value', 'durable', 'queue', 'work-queue']),
   },
   delivery: {
     flags: '--delivery <guarantee>',

@@ -12,7 +12,6 @@ test.each([
   ['the run is valid', valid, served('enqueue'), { kind: 'missed', lostOps: 1 }],
   ['only a node fails', failing('nodes'), served('enqueue'), { kind: 'inconclusive', reason: 'nodes: it failed' }],
   ['nothing was acknowledged', valid, [], { kind: 'inconclusive' }],
-  ['the queue was empty', valid, [...served('enqueue'), ...served('dequeue')], { kind: 'inconclusive' }],
   ['the loss is excused', { ...valid, gaps: [{ code: 'excused-loss' }] }, served('enqueue'), { kind: 'inconclusive' }],
 ])('the outcome of a control if %s', async (_, results, ops, expected) => {
   const perform = async (_, journal) => {

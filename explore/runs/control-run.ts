@@ -15,7 +15,7 @@ export type ControlOutcome =
   | { readonly kind: 'missed'; readonly lostOps: number }
   | { readonly kind: 'inconclusive'; readonly reason: string };
 
-/** Counts the ops that began and were acknowledged while the disks ignored syncs, and whose effects no dequeue has removed. */
+/** Counts the ops that began and were acknowledged while the disks ignored syncs. */
 class LostOps {
   count = 0;
   readonly #f: string;
@@ -31,9 +31,7 @@ class LostOps {
     if (isFaultOp(op)) this.#isLosing = f === 'ignored-fsync';
     if (!this.#isLosing || process === 'nemesis') return;
     if (type === 'invoke') this.#inFlight.add(process);
-    if (type !== 'ok' || value === null) return;
-    if (f === 'dequeue') this.count--;
-    if (f === this.#f && this.#inFlight.has(process)) this.count++;
+    if (type === 'ok' && f === this.#f && value !== null && this.#inFlight.has(process)) this.count++;
   }
 }
 

@@ -3,6 +3,7 @@
  * back to its earlier state. If that run is valid, so would be a run in which the target has lost data by itself.
  */
 
+import { withOptions } from '../../harness/options/spec-options.ts';
 import { isKnownLimitation } from '../../harness/parts/guarantees.ts';
 import type { Workload } from '../../harness/parts/test-parts.ts';
 import { type Registry, resolveTest } from '../../harness/run/resolved-test.ts';
@@ -21,7 +22,7 @@ export interface ControlSetting {
   readonly refusal: string | undefined;
 }
 
-/** A slow system may acknowledge nothing in a short load, and a queue may happen to be empty. */
+/** A slow system may acknowledge nothing in a short load. */
 const loadsMs = [2000, 8000, 20_000];
 const opsPerLoad = 60;
 
@@ -43,8 +44,7 @@ export class Control implements SelfCheck {
     const reading = searched.flatMap((name) => registry.workloads.get(name) ?? []).filter(({ lastingOp }) => lastingOp);
     this.#setting = setting;
     this.#started = started;
-    // A queue may be empty when its files are put back.
-    this.#workload = reading.find(({ lastingOp }) => lastingOp !== 'enqueue') ?? reading[0];
+    this.#workload = reading[0];
     this.#isPromised = promisesToKeepData(this.#specOf(0, []), registry);
   }
 
@@ -67,7 +67,9 @@ export class Control implements SelfCheck {
       timeLimitMs,
       opTimeoutMs: base.opTimeoutMs,
     };
-    return experimentOf(base, load, faults);
+    // A queue must not be empty when its files are put back.
+    const reads = this.#workload?.lastingOp === 'enqueue' ? 0 : undefined;
+    return withOptions(experimentOf(base, load, faults), { reads });
   }
 
   record({ spec }: Job, { control, abort }: JobReport): void {

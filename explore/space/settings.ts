@@ -457,6 +457,8 @@ function chooseOptions(random: Random, space: SearchSpace, workload: string): Op
     ...(workload === 'register' && random.chance(1, 8) ? { values: 'small' } : {}),
     // Cached values matter only if a register is read more often than it is written.
     ...(workload === 'register' && random.chance(1, 4) ? { reads: 80 } : {}),
+    // Each dequeue with an unknown outcome excuses a lost element, so some runs have none during their faults.
+    ...(workload === 'queue' && space.base.simulator !== undefined && random.chance(1, 3) ? { reads: 0 } : {}),
     // Transaction bugs need contention on a few keys.
     ...(isTransactional(workload) && random.chance(1, 2) ? { keyCount: random.between(1, 3) } : {}),
     targetOption: [...tuning, ...chooseExploredOptions(random, space)].join(','),

@@ -75,6 +75,8 @@ export interface RetriedStart {
   readonly isLate: boolean;
   /** Set if the node had served a request since that start. */
   readonly hasServed?: true;
+  /** Set if the simulator saw no attempt of the node to reach another machine since that start. */
+  readonly hasCalledNobody?: true;
   /** Set if the node kept failing in this way after the heal. */
   readonly isPermanent?: true;
 }

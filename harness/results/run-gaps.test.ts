@@ -34,7 +34,7 @@ function gapsOf(
   } = {},
 ) {
   const ops = steps.flatMap((step, process) => step.map((op) => ({ process, ...op })));
-  const history = History.from(ops.map((op, index) => ({ ...op, index, time: index * 1e8 })));
+  const history = History.from(ops.map((op, index) => ({ ...op, index, time: index * 1e7 })));
   const test = { system: { kind: 'server', ...system }, spec, nodeIds, checkers: [checker] };
   const checkers = { [checker.name]: checker.check(history) };
   expect(checkers[checker.name].valid).toBe(true);
@@ -96,6 +96,31 @@ test.each([
 ])('a node that serves nothing needs a peer: %j', (contacts, faults, expected) => {
   const steps = [write, failedRead('n2', 'not a member'), ...faults, finalReads, read('n1', 5)];
   expect(outcomesOf(steps, { execution: { contacts } })).toEqual(expected);
+});
+
+test.each([
+  ['repeats its refusal', 'not the leader', true],
+  ['does not reply', 'timeout', false],
+])('after a fault, a node that %s excuses no missing element: %s', (_, error, preventsPass) => {
+  const steps = [
+    kill,
+    call('n1', 'enqueue', 1, 'ok'),
+    call('n1', 'enqueue', 2, 'ok'),
+    call('n2', 'enqueue', 3, 'info', { error: 'not the leader' }),
+    call('n2', 'dequeue', null, 'info', { error }),
+    call('n1', 'dequeue', null, 'ok', { value: 1 }),
+    call('n1', 'dequeue', null, 'ok'),
+  ];
+  expect(outcomesOf(steps, { checker: totalQueue() })).toEqual([['excused-loss', preventsPass]]);
+});
+
+test.each([
+  [{}, ['retried-start', false]],
+  [{ hasCalledNobody: true }, ['unexplained-start', true]],
+])('only a start that has tried to reach a peer can have failed for lack of one: %j', (evidence, expected) => {
+  const exits = [{ time: 2, node: 'n2', code: 1, log: ['Error'], retry: { time: 1, isLate: false, ...evidence } }];
+  const steps = [write, kill, finalReads, read('n1', 5)];
+  expect(outcomesOf(steps, { execution: { ...connected, exits } })).toEqual([expected]);
 });
 
 test('outside the simulator, a node that serves nothing limits the headline', () => {

@@ -11,7 +11,7 @@ import { capitalize, displayText, plural, truncate } from '../../history/display
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import { declaredRefusal, isDeclaredRefusal, isUnexpectedReply, unexpectedReply } from '../../history/refusal.ts';
-import { nsAsSeconds } from '../../history/time-units.ts';
+import { nsAsSeconds, nsPerMs } from '../../history/time-units.ts';
 import { valueKey } from '../../history/value.ts';
 import type { Test } from '../parts/test.ts';
 import { episodeFaultsOf } from '../schedule/episodes/episode-syntax.ts';
@@ -49,6 +49,7 @@ export const runGapKinds = {
   'excused-loss': {
     reason: 'acknowledged elements were never dequeued, but dequeues with an unknown outcome may have taken them',
     remedy: 'If this reply means that nothing was dequeued, add "refusal: TEXT" to the cluster file.',
+    caveat: 'some acknowledged elements were never dequeued',
   },
   'isolated-node': {
     reason: 'a node exchanged no data with any other node, and served no request',
@@ -68,6 +69,11 @@ export const runGapKinds = {
   'retried-start': {
     reason: 'a node exited while it started, and ftest started it again, as a service manager would',
     remedy: 'Check that its log names a missing peer as the reason.',
+  },
+  'unexplained-start': {
+    reason: 'a node exited while it started, before it had tried to reach any peer, and only a later start worked',
+    remedy:
+      'Fix the error in its log. If it needs a step before each start, such as removing a lock file, add that to its start line.',
   },
   'excused-exit': {
     reason: 'a node exited after a fault of its disk or of a system call, which excuses that',
@@ -137,11 +143,13 @@ function serverGaps(run: CheckedRun, { clusterFile }: ServerDefinition): readonl
     const completion = history.completionOf(line);
     return completion < 0 ? [] : [history.op(completion)];
   });
+  const retried = retriedStartsOf(execution.exits ?? [], test, history);
   return [
     ...(clusterFile === undefined ? [] : clusterGaps(run, completions)),
     ...unexpectedReplies(run, completions),
     ...excusedLoss(run, completions),
-    ...gapOf('retried-start', retriedStartsOf(execution.exits ?? [], test, history).map(ofExit)),
+    ...gapOf('retried-start', retried.filter(({ retry }) => !retry?.hasCalledNobody).map(ofExit)),
+    ...gapOf('unexplained-start', retried.filter(({ retry }) => retry?.hasCalledNobody).map(ofExit), true),
     ...gapOf('declared-refusal', completions.filter(({ error }) => isDeclaredRefusal(error)).map(ofOp)),
   ];
 }
@@ -222,7 +230,37 @@ function excusedLoss({ history, checkers }: CheckedRun, completions: readonly Op
   const { valid, missingCount = 0 }: Partial<TotalQueueVerdict> = checkers['total-queue'] ?? {};
   if (valid !== true || missingCount === 0) return [];
   const unknown = completions.filter(({ type, f }) => type === 'info' && f === 'dequeue');
-  return gapOf('excused-loss', unknown.map(ofOp), !hasFaults(history)).map((gap) => ({ ...gap, count: missingCount }));
+  const refusals = repeatedRefusals(history, completions);
+  const refused = unknown.filter((op) => refusals.has(op));
+  const preventsPass = !hasFaults(history) || missingCount > unknown.length - refused.length;
+  const examples = (preventsPass && refused.length > 0 ? refused : unknown).map(ofOp);
+  return gapOf('excused-loss', examples, preventsPass).map((gap) => ({ ...gap, count: missingCount }));
+}
+
+/** A deposed leader replies to its pending requests late, and has served or been silent before. */
+const refusalNsMax = 50 * nsPerMs;
+
+const hasErrorReply = ({ error }: Op): boolean => error !== undefined && !isOutage(error);
+
+/** Returns the ops to which a node that was already refusing has promptly replied with an error. At face value, they had no effect. */
+function repeatedRefusals(history: History, completions: readonly Op[]): ReadonlySet<Op> {
+  const refusals = new Set<Op>();
+  const latest = new Map<string | undefined, Op>();
+  for (const op of completions.toSorted((a, b) => a.index - b.index)) {
+    const previous = latest.get(op.node);
+    const invokedNs = history.time(history.invocationOf(op.index));
+    const isPrompt = op.time - invokedNs < refusalNsMax;
+    if (
+      isPrompt &&
+      hasErrorReply(op) &&
+      previous !== undefined &&
+      hasErrorReply(previous) &&
+      previous.time <= invokedNs
+    )
+      refusals.add(op);
+    latest.set(op.node, op);
+  }
+  return refusals;
 }
 
 /** The nodes of a cluster file are replicas, and only the user's lines say how they find each other and how clients reach them. */

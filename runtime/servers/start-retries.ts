@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { NodeExit } from '../../harness/results/execution.ts';
+import type { NodeExit, RetriedStart } from '../../harness/results/execution.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { isSignalCode } from '../pods/sandbox.ts';
 import type { StartProgress, SystemNode } from './system-node.ts';
@@ -53,7 +53,13 @@ export class StartRetries {
 
     const isLate = progress === 'served' || (progress === 'ready' && ageMs > promptExitMsMax);
     const time = exit.time - Math.round(ageMs * nsPerMs);
-    const retried = { ...exit, retry: { time, isLate, ...(progress === 'served' && { hasServed: true as const }) } };
+    const retry: RetriedStart = {
+      time,
+      isLate,
+      ...(progress === 'served' && { hasServed: true }),
+      ...(node.hasCalledNobody && { hasCalledNobody: true }),
+    };
+    const retried = { ...exit, retry };
     const earlier = this.#exits.get(node) ?? [];
     this.#exits.set(node, [...earlier, retried]);
     node.retryStart(Math.min(delayMsMax, firstDelayMs * 2 ** earlier.length));

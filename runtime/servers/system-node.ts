@@ -84,6 +84,8 @@ export interface SystemSandbox {
   /** Set if no client connects to the node. It then counts as ready as soon as it runs. */
   readonly hasNoClients?: boolean;
   readonly standIn?: StandInState;
+  /** Returns how often the node has tried to reach another machine, if the runtime can see that. */
+  readonly callCount?: (() => number) | undefined;
   readonly arrivalsFrom?: Endpoint['arrivalsFrom'] | undefined;
   /**
    * Returns the ports on which the node listens for outside connections. Present if a forwarder accepts connections on
@@ -158,6 +160,7 @@ export class SystemNode extends PodNode {
   /** Whether to restart the node if it crashes, because its disk or its calls have been restored. */
   #restartsOnCrash = false;
   readonly #halts: HaltDetector;
+  #callsAtStart: number | undefined;
   /** Present from the kill of a halted incarnation until the next one runs. */
   #haltRestart: Promise<unknown> | undefined;
 
@@ -251,8 +254,14 @@ export class SystemNode extends PodNode {
     return awaitsRetry;
   }
 
+  /** Whether it is known that the latest incarnation has not tried to reach any other machine. */
+  get hasCalledNobody(): boolean {
+    return this.#callsAtStart !== undefined && this.#callsAtStart === this.#options.callCount?.();
+  }
+
   protected override prepareSandbox(): Promise<void> | undefined {
     this.progress = 'running';
+    this.#callsAtStart = this.#options.callCount?.();
     this.#startedMs = performance.now();
     if (this.#repeatsFirstStart) return this.#forgetFirstStart();
     const { restartCommand: command, ...plan } = this.#plan;

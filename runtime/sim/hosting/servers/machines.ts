@@ -170,6 +170,7 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
       discardData: async () => disk.discardData(),
       checkFiles: () => disk.describeOldData(),
       listeningPorts: async () => listeningPortsOf(machine),
+      callCount: () => this.#world.stateOf(trafficOf).callsOf(machine.id),
       ...(this.#system.clusterFile !== undefined && {
         arrivalsFrom: (peer: string) => this.#world.stateOf(trafficOf).arrivals(peer, machine.id),
       }),

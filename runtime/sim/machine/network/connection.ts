@@ -160,6 +160,7 @@ export class ConnectionEnd {
         : new ConnectionEnd(owner, local, to, remote);
     end.#isCaller = true;
     if (to.standIn && implicitTlsPorts.includes(remote.port)) end.#terminator = new TlsTerminator(to.standIn.host);
+    end.#traffic.noteCall(owner.machine, to);
     end.#traffic.recorder?.connecting(end, to);
     end.#send('syn');
     return end;

@@ -77,6 +77,7 @@ export class DatagramSocket {
   #transmit(bytes: Buffer, to: Machine, { address, port }: Address, sender: string): void {
     const { world, machine, now } = this.owner;
     const link = world.stateOf(linksOf).between(machine, to);
+    world.stateOf(trafficOf).noteCall(machine, to);
     const row = world.stateOf(trafficOf).sent(this, to, bytes, port);
     const from = { address: sender, port: this.port };
     if (link.idleAtNs - now > queueNsMax) return;

@@ -26,6 +26,7 @@ export class Traffic {
   #bytes = 0;
   /** The number of times that each machine has sent data to each other one, since the start of the world. */
   readonly #arrivals = new Map<string, Map<string, number>>();
+  readonly #calls = new Map<string, number>();
 
   constructor(world: World) {
     this.#world = world;
@@ -72,6 +73,15 @@ export class Traffic {
     if (from === to) return;
     const counts = getOrInsert(this.#arrivals, from.id, () => new Map<string, number>());
     counts.set(to.id, (counts.get(to.id) ?? 0) + 1);
+  }
+
+  /** Notes that a machine has tried to reach another one, whether or not it can. */
+  noteCall(from: Machine, to: Machine): void {
+    if (from !== to) this.#calls.set(from.id, this.callsOf(from.id) + 1);
+  }
+
+  callsOf(id: string): number {
+    return this.#calls.get(id) ?? 0;
   }
 
   arrivals(from: string, to: string): number {

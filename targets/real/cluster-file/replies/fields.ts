@@ -56,9 +56,9 @@ function* leavesOf(value: unknown, path: string, depth: number): Generator<reado
   else for (const [name, child] of Object.entries(value)) yield* leavesOf(child, `${path}.${name}`, depth + 1);
 }
 
-/** Dates, times, durations, addresses, and long ids, none of which is a result code. */
+/** Dates, times, durations, addresses, names of nodes, and long ids, none of which is a result code. */
 const incidental =
-  /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|\d+(?:[-.:/T]\d+)+(?:e-?\d+)?(?:[nµum]?s\b)?|\d+[nµum]?s\b|[\da-f]{8,}/gi;
+  /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|\d+(?:[-.:/T]\d+)+(?:e-?\d+)?(?:[nµum]?s\b)?|\d+[nµum]?s\b|[\da-f]{8,}|\bn\d+\b/gi;
 
 export const withoutIncidentals = (text: string): string => text.split(base64Value).join('#').replace(incidental, '#');
 
