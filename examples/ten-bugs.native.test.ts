@@ -37,7 +37,7 @@ async function outputOf(name, line, expectedCode) {
 describe.runIf(isThorough && canSimulate && findProgram('redis-server'))('ten bugs', () => {
   for (const [name, violation] of Object.entries(violations)) {
     test(`${name} has a bug, and its fix passes`, async () => {
-      const found = await outputOf(name, `explore ${name} --for 600 --shrink-for 1`, 1);
+      const found = await outputOf(name, `explore ${name} --for 600 --shrink-for 1 --verbose`, 1);
       expect(found).toContain(violation);
       expect(found).toContain(`original/${name}.mjs:`);
       const faults = '--nemesis kill,pause,partition,reset,lost-response';
