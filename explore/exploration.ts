@@ -7,6 +7,7 @@
 
 import type { ClusterObservations } from '../harness/recording/cluster-behaviour.ts';
 import { GapTally } from '../harness/results/gaps.ts';
+import { isRoutineGap } from '../harness/results/run-gaps.ts';
 import { UnmodelledFeatures } from '../harness/results/unmodelled.ts';
 import { withBothNames } from '../harness/spec/former-names.ts';
 import { randomStream } from '../harness/support/random.ts';
@@ -247,8 +248,8 @@ export class Exploration {
   get account(): readonly (SearchGap | SelfCheckGap)[] {
     const hasFailedOver = this.observations?.failoverMs !== undefined;
     const own = this.selfChecks.gaps.filter(({ code }) => code !== 'no-failover' || !hasFailedOver);
-    const rankOf = ({ preventsPass, caveat, code }: SearchGap | SelfCheckGap): number =>
-      preventsPass ? 0 : caveat ? 1 : code === 'fault-not-fired' ? 3 : 2;
+    const rankOf = (gap: SearchGap | SelfCheckGap): number =>
+      gap.preventsPass ? 0 : gap.caveat ? 1 : isRoutineGap(gap) ? 3 : 2;
     return [...this.#gaps.all, ...own].sort((a, b) => rankOf(a) - rankOf(b));
   }
 

@@ -2,6 +2,7 @@
 
 import { join, relative, sep } from 'node:path';
 import type { ExploreFinding, ExploreResults } from '../../engine/explore/explore-results.ts';
+import { headlineOf, selfChecksOf } from '../../engine/explore/report/search-claims.ts';
 import type { GivenOptions } from '../../engine/options/table.ts';
 import { type InconclusiveRun, runErrorChecker } from '../../explore/runs/job.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
@@ -9,7 +10,7 @@ import { sitesMax } from '../../harness/recording/io-sites.ts';
 import { describeError, kindOfError } from '../../harness/results/errors-without-faults.ts';
 import { describeEvidenceGap } from '../../harness/results/gaps.ts';
 import { describeUnreached } from '../../harness/results/tested.ts';
-import { displayText, plural, truncate } from '../../history/display.ts';
+import { capitalize, displayText, plural, truncate } from '../../history/display.ts';
 import { describeFunctionCoverage } from '../../reports/terminal/functions-text.ts';
 import { describeObservations } from '../../reports/terminal/observations-text.ts';
 import { describeSituations } from '../../reports/terminal/situations-text.ts';
@@ -20,9 +21,10 @@ export function describeDetails(
   coveragePoints: Readonly<Record<string, string>>,
   options: GivenOptions<'explore'>,
 ): string {
-  const { valid, reason, findings, unreached, path, report } = results;
+  const { findings, unreached, path, report } = results;
   const withoutFinding = [
-    valid === true ? 'no violation found\n' : `no violation found, but the search is inconclusive: ${reason}\n`,
+    `${headlineOf(results)}\n`,
+    ...selfChecksOf(results).map(([label, text]) => `${capitalize(label)}: ${text}.\n`),
     ...(results.gaps ?? []).map((gap) => `Set aside: ${describeEvidenceGap(gap)}\n`),
     ...(results.warnings ?? []).map((warning) => `Warning: ${displayText(warning)}\n`),
     describeInconclusiveRuns(results),

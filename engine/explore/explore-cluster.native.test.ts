@@ -15,7 +15,7 @@ test.skipIf(!canSimulate)('three etcd members survive a search that crashes them
   expect(code, stdout + stderr).toBe(0);
 
   const { situations, ...results } = JSON.parse(stdout);
-  expect(results).toMatchObject({ valid: true, runs: 36, unknown: 0, findings: [] });
+  expect(results).toMatchObject({ valid: true, runs: 37, unknown: 0, findings: [] });
   const reached = situations.filter(({ isReached }) => isReached);
   expect(reached.map(({ situation }) => situation)).toEqual(
     expect.arrayContaining([

@@ -32,7 +32,7 @@ const search = (config, flags = '') =>
 test('a run waits for the nodes that join late', async () => {
   const config = clusterFile('late-join', { joinsAfterS: 5 });
   const { valid, gaps, tested } = await resultsOf(`test --config ${config} --time-limit 2 --nemesis partition`);
-  expect({ valid, gaps }).toEqual({ valid: true, gaps: undefined });
+  expect([valid, gaps.map(({ code }) => code)]).toEqual([true, ['presumed-refusal']]);
   expect(tested.messagesPerOp).toBeGreaterThan(0.2);
 });
 
@@ -66,8 +66,8 @@ test('the control exposes a client that answers reads from its own cache', async
     const target = defineTarget({
       name: 'cached',
       ...clusterNodes({ start: ${JSON.stringify(`node ${server} {id} {data}`)}, nodes: 1, client: 'http 8000' }),
-      workloads: ['key-value'],
-      defaultWorkload: 'key-value',
+      workloads: ['register'],
+      defaultWorkload: 'register',
       clients: {
         register: ({ endpoint }) => ({
           close() {},

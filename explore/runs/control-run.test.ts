@@ -10,6 +10,7 @@ const failing = (name) => ({ valid: false, checkers: { [name]: { valid: false, r
 test.each([
   ['a checker of replies fails', failing('total-queue'), served('enqueue'), { kind: 'noticed' }],
   ['the run is valid', valid, served('enqueue'), { kind: 'missed', lostOps: 1 }],
+  ['the final reads fail', { checkers: { durable: { valid: 'unknown' } } }, served('enqueue'), { kind: 'missed' }],
   ['only a node fails', failing('nodes'), served('enqueue'), { kind: 'inconclusive', reason: 'nodes: it failed' }],
   ['nothing was acknowledged', valid, [], { kind: 'inconclusive' }],
   ['the loss is excused', { ...valid, gaps: [{ code: 'excused-loss' }] }, served('enqueue'), { kind: 'inconclusive' }],

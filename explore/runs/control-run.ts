@@ -11,7 +11,7 @@ import { isAboutReplies } from './violation.ts';
 
 export type ControlOutcome =
   | { readonly kind: 'noticed'; readonly checker: string }
-  /** The run was valid, although the nodes lost this many acknowledged ops. */
+  /** No check failed, although the nodes lost this many acknowledged ops. */
   | { readonly kind: 'missed'; readonly lostOps: number }
   | { readonly kind: 'inconclusive'; readonly reason: string };
 
@@ -49,14 +49,14 @@ export async function runControl(
   }
 }
 
-function outcomeOf({ valid, checkers, gaps = [] }: Results, lostOps: number): ControlOutcome {
-  const verdicts = Object.entries(checkers);
-  const [checker] =
-    verdicts.find(([name, each]) => each.valid === false && name !== 'stats' && isAboutReplies(name)) ?? [];
+/** An unknown run does not fail a search, so it has missed the loss too, as if the client treats a missing key as an error. */
+function outcomeOf({ checkers, gaps = [] }: Results, lostOps: number): ControlOutcome {
+  const failed = Object.entries(checkers).filter(([name, { valid }]) => valid === false && name !== 'stats');
+  const [checker] = failed.find(([name]) => isAboutReplies(name)) ?? [];
   if (checker !== undefined) return { kind: 'noticed', checker };
-  const [name, verdict] = verdicts.find(([, each]) => each.valid === valid)!;
-  if (valid !== true) return { kind: 'inconclusive', reason: `${name}: ${verdict.reason}` };
-  const excuse = gaps.find(({ code }) => code === 'excused-loss');
+  const [name, verdict] = failed[0] ?? [];
+  if (verdict !== undefined) return { kind: 'inconclusive', reason: `${name}: ${verdict.reason}` };
+  const excuse = gaps.find(({ code, preventsPass }) => preventsPass || code === 'excused-loss');
   if (excuse !== undefined) return { kind: 'inconclusive', reason: excuse.reason };
   return lostOps > 0 ? { kind: 'missed', lostOps } : { kind: 'inconclusive', reason: 'there was no data to lose' };
 }

@@ -32,7 +32,7 @@ const dataProperties = ['durable', 'set', 'total-queue', 'kafka'];
 export class Control implements SelfCheck {
   readonly #setting: ControlSetting;
   readonly #started: (spec: TestSpec) => TestSpec;
-  /** Undefined if no workload of the search reads its data at the end. */
+  /** Undefined if no workload of the search's services reads its data at the end. */
   readonly #workload: Workload | undefined;
   readonly #isPromised: boolean;
   readonly #attempts: { readonly spec: TestSpec; readonly outcome: ControlOutcome }[] = [];
@@ -40,11 +40,15 @@ export class Control implements SelfCheck {
   /** @param started Gives a run the warm-up that the nodes need. */
   constructor(setting: ControlSetting, started: (spec: TestSpec) => TestSpec = (spec) => spec) {
     const { base, workloads, registry } = setting;
-    const searched = [...workloads.filter((name) => name === base.workload), ...workloads];
-    const reading = searched.flatMap((name) => registry.workloads.get(name) ?? []).filter(({ lastingOp }) => lastingOp);
+    const names = [...workloads.filter((name) => name === base.workload), ...workloads];
+    const searched = names.flatMap((name) => registry.workloads.get(name) ?? []);
+    // Another workload of the same service tests the same client.
+    const related = [...registry.workloads.values()].filter((each) =>
+      searched.some(({ service }) => service === each.service),
+    );
     this.#setting = setting;
     this.#started = started;
-    this.#workload = reading[0];
+    this.#workload = [...searched, ...related].find(({ lastingOp }) => lastingOp !== undefined);
     this.#isPromised = promisesToKeepData(this.#specOf(0, []), registry);
   }
 
@@ -95,23 +99,33 @@ export class Control implements SelfCheck {
     if (outcome.kind === 'noticed') return [];
     if (outcome.kind === 'inconclusive') {
       const example = `After all files were put back to an earlier state, ${outcome.reason}.`;
-      return [{ ...common, code: 'control-inconclusive', reason, example, remedy: 'Repeat that run to see why.' }];
+      return [
+        {
+          ...common,
+          code: 'control-inconclusive',
+          reason,
+          example,
+          remedy: 'Repeat that run to see why.',
+          caveat: 'its control run was inconclusive',
+        },
+      ];
     }
     return [
       {
         ...common,
         code: 'control-missed',
         reason: 'the checks did not notice a deliberate loss of data',
-        example: `All files were put back to their state before ${plural(outcome.lostOps, `acknowledged ${this.#workload!.lastingOp}`)}, and the run was valid.`,
+        example: `All files were put back to their state before ${plural(outcome.lostOps, `acknowledged ${this.#workload!.lastingOp}`)}, and no check failed.`,
         remedy:
-          'Check that reads go to the server instead of a cache, and that the nodes keep their data in their own folders.',
+          'Check that reads go to the server instead of a cache, that a missing key is read as null, and that the nodes keep their data in their own folders.',
         preventsPass: true,
       },
     ];
   }
 
   get #remedy(): string {
-    if (this.#workload === undefined) return 'Include a workload with final reads, such as key-value, set, or queue.';
+    if (this.#workload === undefined)
+      return 'Give the target a client for registers, sets, or queues, whose final reads show a loss.';
     return this.#setting.refusal
       ? 'Search once with --runtime sim, which can put files back.'
       : 'Search longer with --for.';

@@ -31,7 +31,7 @@ function experimentOn({ formsAfterMs = 0, takeoverMs = 500, hasLeader = true }, 
 
 test('a cluster that survives at once needs one run, and no wait', () => {
   expect(experimentOn({})).toEqual({
-    result: { survivesAfterMs: 0, takeoverMs: 500 },
+    result: { survivesAfterMs: 0, takeoverMs: 500, lostNode: 'leader' },
     formationMs: 0,
     gaps: [],
     faults: ['at 1 s kill leader'],
@@ -47,7 +47,7 @@ test.each([
   [30_000, 30_000, 32_000],
 ])('one that forms in %i ms and takes over in %i ms survives after %i ms', (formsAfterMs, takeoverMs, expected) => {
   const { result, formationMs, faults } = experimentOn({ formsAfterMs, takeoverMs });
-  expect(result).toEqual({ survivesAfterMs: expected, takeoverMs });
+  expect(result).toEqual({ survivesAfterMs: expected, takeoverMs, lostNode: 'leader' });
   expect(formationMs).toBe(1.5 * expected);
   expect(faults.length).toBeLessThanOrEqual(5);
 });

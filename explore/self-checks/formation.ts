@@ -19,6 +19,8 @@ import { experimentOf, type SelfCheck, type SelfCheckGap } from './self-check.ts
 export interface Formation {
   /** The shortest tested wait between the set-up and the load after which it survived the loss of its leader. */
   readonly survivesAfterMs: number;
+  /** `leader`, or the name of the first node if no leader was known. */
+  readonly lostNode: string;
   /** The time from that loss until another node acknowledged a write. */
   readonly takeoverMs: number;
 }
@@ -31,6 +33,9 @@ const outageMs = { usual: 6000, longest: 45_000 };
 /** The load shows the leader before the fault is due. */
 const faultAtMs = 1000;
 const opsPerRun = 140;
+
+/** The default would leave no time for another op in the usual outage. */
+const briefOpTimeoutMs = 1000;
 
 /** The time to form differs from run to run. */
 const waitFactor = 1.5;
@@ -52,7 +57,7 @@ export class FormationExperiment implements SelfCheck {
   #findsLeader = true;
   /** The longest wait that was too short, even with enough time to take over. */
   #tooShort = -1;
-  #survived: { readonly wait: number; readonly takeoverMs: number } | undefined;
+  #survived: (Omit<Formation, 'survivesAfterMs'> & { readonly wait: number }) | undefined;
   #failed: { readonly spec: TestSpec; readonly lostNode: string } | undefined;
 
   /**
@@ -66,16 +71,23 @@ export class FormationExperiment implements SelfCheck {
 
   get job(): Job | undefined {
     const space = this.#spaceOf();
-    const { base, hasPrimaries } = space;
+    const { base, fixed } = space;
     const loss = lossOf(space);
     if (this.#next === undefined || loss === undefined) return undefined;
-    const node = hasPrimaries && this.#findsLeader ? 'leader' : replicaIdsOf(space, base.nodes)[0];
+    const node = this.#nodeToLose;
     const { workload, seed } = base;
     const timeLimitMs = faultAtMs + this.#next.outageMs;
-    const load = { workload, seed, rate: Math.ceil((1000 * opsPerRun) / timeLimitMs), timeLimitMs, opTimeoutMs: 1000 };
+    const isBrief = this.#next.outageMs === outageMs.usual && !fixed.has('opTimeoutMs');
+    const opTimeoutMs = isBrief ? briefOpTimeoutMs : base.opTimeoutMs;
+    const load = { workload, seed, rate: Math.ceil((1000 * opsPerRun) / timeLimitMs), timeLimitMs, opTimeoutMs };
     const spec = this.#started(experimentOf(base, load, [`at ${faultAtMs / 1000} s ${loss} ${node}`]));
     const formationMs = waitsMs[this.#next.wait] || undefined;
     return { spec: withOptions(spec, { formationMs }), runs: 1, before: 0, timesTakeover: true };
+  }
+
+  get #nodeToLose(): string {
+    const space = this.#spaceOf();
+    return space.hasPrimaries && this.#findsLeader ? 'leader' : replicaIdsOf(space, space.base.nodes)[0]!;
   }
 
   record({ spec }: Job, { takeover, abort }: JobReport): void {
@@ -87,7 +99,7 @@ export class FormationExperiment implements SelfCheck {
   #after(attempt: Attempt, { lostNode, afterMs }: Takeover, spec: TestSpec): Attempt | undefined {
     const { wait } = attempt;
     if (afterMs !== undefined) {
-      this.#survived = { wait, takeoverMs: afterMs };
+      this.#survived = { wait, takeoverMs: afterMs, lostNode: this.#nodeToLose };
     } else if (this.#survived !== undefined) {
       this.#tooShort = wait;
     } else if (wait === 0) {
@@ -105,8 +117,9 @@ export class FormationExperiment implements SelfCheck {
 
   /** Undefined until the experiment is complete. */
   get result(): Formation | undefined {
-    if (this.#next !== undefined) return undefined;
-    return this.#survived && { survivesAfterMs: waitsMs[this.#survived.wait]!, takeoverMs: this.#survived.takeoverMs };
+    if (this.#next !== undefined || this.#survived === undefined) return undefined;
+    const { wait, ...takeover } = this.#survived;
+    return { survivesAfterMs: waitsMs[wait]!, ...takeover };
   }
 
   /** The wait for the runs of the search. */

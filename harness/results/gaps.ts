@@ -1,7 +1,7 @@
 /** The account of evidence: what a run or a search has set aside, excused, or left unchecked, and the verdict that follows. */
 
 import { type Validity, type Verdict, worst } from '../../checkers/checker.ts';
-import { displayList } from '../../history/display.ts';
+import { displayCount, displayList } from '../../history/display.ts';
 
 /** Something that the verdict does not cover. */
 export interface EvidenceGap<Code extends string = string> {
@@ -26,12 +26,15 @@ export interface EvidenceGap<Code extends string = string> {
 /** The name of the verdict that a run gets if a gap prevents its pass. */
 export const evidenceChecker = 'evidence';
 
-/** Describes a gap in whole sentences. */
-export function describeEvidenceGap({ reason, subjects, count = 1, example, remedy }: EvidenceGap): string {
-  const extent = [displayList(subjects), ...(count > 1 ? [`${count} times`] : [])].filter(Boolean).join(', ');
-  const quotation = example === undefined ? [] : [`${count > 1 ? 'The first: ' : ''}${example}`];
-  return [`${reason}${extent && ` (${extent})`}.`, ...quotation, remedy].join(' ');
+/** Describes a gap without its remedy. */
+export function describeSetAside({ reason, subjects, count = 1, example }: EvidenceGap): string {
+  const extent = [displayList(subjects), count > 1 && `${displayCount(count)} times`].filter(Boolean).join(', ');
+  const quotation =
+    example === undefined ? '' : ` ${count > 1 ? 'The first: ' : ''}${example.replace(/(?<![.!?])$/, '.')}`;
+  return `${reason}${extent && ` (${extent})`}.${quotation}`;
 }
+
+export const describeEvidenceGap = (gap: EvidenceGap): string => `${describeSetAside(gap)} ${gap.remedy}`;
 
 export interface Conclusion {
   readonly valid: Validity;

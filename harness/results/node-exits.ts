@@ -46,6 +46,16 @@ function isAcceptedRetry(exit: NodeExit, { nodeIds }: Test, history: History): b
   return !retry.isLate || nodeIds.some((peer) => peer !== node && lacked(peer));
 }
 
+/** A node that waits for its peers to call it gives them at least this long. */
+const waitForPeersNsMin = 1000 * nsPerMs;
+
+/** Whether no missing peer can explain a failed start, because the node has neither called one nor waited for one that was away. */
+export function isUnexplainedStart(exit: NodeExit, { nodeIds }: Test, history: History): boolean {
+  if (!exit.retry?.hasCalledNobody) return false;
+  const hasWaited = exit.time - exit.retry.time >= waitForPeersNsMin;
+  return !hasWaited || !nodeIds.some((peer) => peer !== exit.node && wasUnavailable(peer, exit, history));
+}
+
 /** Returns the failed starts that are not a violation. */
 export const retriedStartsOf = (exits: readonly NodeExit[], test: Test, history: History): readonly NodeExit[] =>
   exits.filter((exit) => isAcceptedRetry(exit, test, history));

@@ -26,6 +26,7 @@ const failedRead = (node, error, value = null) => call(node, 'read', null, 'fail
 function gapsOf(
   steps,
   {
+    withRefusals = false,
     checker = durable,
     execution = connected,
     spec = {},
@@ -38,7 +39,8 @@ function gapsOf(
   const test = { system: { kind: 'server', ...system }, spec, nodeIds, checkers: [checker] };
   const checkers = { [checker.name]: checker.check(history) };
   expect(checkers[checker.name].valid).toBe(true);
-  return gapsOfRun({ test, history, execution, checkers, skippedChecks });
+  const gaps = gapsOfRun({ test, history, execution, checkers, skippedChecks });
+  return gaps.filter(({ code }) => withRefusals || code !== 'presumed-refusal');
 }
 
 const outcomesOf = (...args) => gapsOf(...args).map(({ code, preventsPass = false }) => [code, preventsPass]);
@@ -56,12 +58,32 @@ test.each([
   ]);
 });
 
+test('text in place of a value prevents a pass, unless a write gets the same reply', () => {
+  const garbled = failedRead('n2', 'unexpected reply: NOT_LEADER', 'NOT_LEADER');
+  const refusedWrite = call('n2', 'write', 6, 'info', { error: 'unexpected reply: NOT_LEADER' });
+  const steps = [write, finalReads, read('n1', 5), garbled];
+  expect(outcomesOf(steps)).toEqual([['unexpected-read', true]]);
+  expect(outcomesOf([refusedWrite, ...steps], { withRefusals: true })).toEqual([['presumed-refusal', false]]);
+});
+
+test('the example of a gap has no credentials', () => {
+  const odd = call('n2', 'write', 6, 'info', { error: 'unexpected reply: {"password":"hunter2-x"}' });
+  expect(gapsOf([write, odd, finalReads, read('n1', 5)])[0].example).toContain('{"password":***}');
+});
+
 describe('a refused final read', () => {
   const stepsWith = (first, last) => [write, read('n1', 5), first, kill, finalReads, read('n1', 5), ...last];
 
   test('prevents a pass if every node has served before the faults', () => {
     const steps = stepsWith(read('n2', 5), [failedRead('n2', 'HTTP 500: no data')]);
     expect(outcomesOf(steps)).toEqual([['refused-final-read', true]]);
+  });
+
+  test('prevents a pass if its node serves other keys, and two others have this one', () => {
+    const otherKey = read('n2', null).map((op) => ({ ...op, key: 2 }));
+    const steps = [kill, write, finalReads, read('n1', 5), otherKey, failedRead('n2', 'HTTP 500: no block')];
+    expect(outcomesOf(steps)).toEqual([]);
+    expect(outcomesOf([...steps, read('n3', 5)])).toEqual([['refused-final-read', true]]);
   });
 
   test.each([
@@ -158,7 +180,7 @@ test('only a gap that prevents a pass changes the verdict, and a tally puts it f
   expect(conclude(checks, [{ ...gap, preventsPass: true }], 'all kept')).toMatchObject({
     valid: 'unknown',
     checks: { evidence: { valid: 'unknown' } },
-    headline: 'it was odd (n2, 2 times). The first: first Fix it',
+    headline: 'it was odd (n2, 2 times). The first: first. Fix it',
   });
   const failed = conclude({ durable: { valid: false, reason: 'lost' } }, [{ ...gap, preventsPass: true }], 'all kept');
   expect(failed).toMatchObject({ valid: false, headline: 'lost' });

@@ -16,13 +16,14 @@ import { valueKey } from '../../history/value.ts';
 import type { Test } from '../parts/test.ts';
 import { episodeFaultsOf } from '../schedule/episodes/episode-syntax.ts';
 import { readTimedFault } from '../schedule/fault-syntax.ts';
+import { maskCredentials } from '../secrets/secrets.ts';
 import { beginsFault, faultOpsOf } from '../spec/fault.ts';
 import { clientNodesOf } from '../systems/roles.ts';
 import type { ServerDefinition } from '../systems/server-definition.ts';
 import type { ExcusedExit, Execution, NodeExit } from './execution.ts';
 import { describeEvidenceGap, type EvidenceGap } from './gaps.ts';
 import { quoteLogBriefly } from './log-tail.ts';
-import { retriedStartsOf } from './node-exits.ts';
+import { isUnexplainedStart, retriedStartsOf } from './node-exits.ts';
 import type { SkippedCheck } from './skipped-checks.ts';
 
 /** The rules under which a run sets evidence aside. Each reason is a clause, and each remedy a sentence. */
@@ -36,13 +37,16 @@ export const runGapKinds = {
     remedy:
       'If that reply promises that a write is stored, add "ok: TEXT" to the cluster file. If it is a refusal, add "refusal: TEXT".',
   },
+  'presumed-refusal': {
+    reason: 'a read got a reply without data, or reads and changes got the same reply, which was taken as a refusal',
+    remedy: 'If such a reply means that the key is missing, add "missing: TEXT" to the cluster file.',
+  },
   'declared-refusal': {
     reason: 'a reply matched "refusal" in the cluster file, so its op was taken to have had no effect',
     remedy: 'Check that the server never applies a request to which it gives this reply.',
   },
   'refused-final-read': {
-    reason:
-      'a node that served reads before any fault refused final reads that others answered, so its data was not checked',
+    reason: 'a node that serves reads refused final reads that others answered, so its data was not checked',
     remedy:
       'If this reply means that the key is missing, add "missing: TEXT" to the cluster file. If the node may refuse, add "refusal: TEXT".',
   },
@@ -52,7 +56,7 @@ export const runGapKinds = {
     caveat: 'some acknowledged elements were never dequeued',
   },
   'isolated-node': {
-    reason: 'a node exchanged no data with any other node, and served no request',
+    reason: 'a node exchanged no data with any other node during the run, and served no request',
     remedy:
       'Correct the address at which it joins. To wait until it has joined, add "setUp: REQUEST => TEXT" to the cluster file.',
     caveat: 'some nodes took no part',
@@ -103,6 +107,10 @@ const warnedKinds: readonly RunGap['code'][] = [
   'unconfirmed-node',
 ];
 
+/** Whether nearly every run with faults has this kind of gap, so that only reports list it. */
+export const isRoutineGap = ({ code }: EvidenceGap): boolean =>
+  ['presumed-refusal', 'declared-refusal', 'fault-not-fired'].includes(code);
+
 export const warningsOfGaps = (gaps: readonly RunGap[] = []): readonly string[] =>
   gaps
     .filter(({ code, preventsPass }) => !preventsPass && warnedKinds.includes(code))
@@ -144,12 +152,13 @@ function serverGaps(run: CheckedRun, { clusterFile }: ServerDefinition): readonl
     return completion < 0 ? [] : [history.op(completion)];
   });
   const retried = retriedStartsOf(execution.exits ?? [], test, history);
+  const unexplained = retried.filter((exit) => isUnexplainedStart(exit, test, history));
   return [
     ...(clusterFile === undefined ? [] : clusterGaps(run, completions)),
     ...unexpectedReplies(run, completions),
     ...excusedLoss(run, completions),
-    ...gapOf('retried-start', retried.filter(({ retry }) => !retry?.hasCalledNobody).map(ofExit)),
-    ...gapOf('unexplained-start', retried.filter(({ retry }) => retry?.hasCalledNobody).map(ofExit), true),
+    ...gapOf('retried-start', retried.filter((exit) => !unexplained.includes(exit)).map(ofExit)),
+    ...gapOf('unexplained-start', unexplained.map(ofExit), true),
     ...gapOf('declared-refusal', completions.filter(({ error }) => isDeclaredRefusal(error)).map(ofOp)),
   ];
 }
@@ -160,7 +169,7 @@ function gapOf(code: RunGap['code'], occurrences: readonly Occurrence[], prevent
   const [first] = occurrences;
   if (first === undefined) return [];
   const subjects = [...new Set(occurrences.map(({ subject }) => subject))].sort();
-  const example = displayText(first.quote());
+  const example = displayText(maskCredentials(first.quote()));
   return [
     { code, subjects, ...runGapKinds[code], count: occurrences.length, example, ...(preventsPass && { preventsPass }) },
   ];
@@ -169,7 +178,10 @@ function gapOf(code: RunGap['code'], occurrences: readonly Occurrence[], prevent
 const ofOp = ({ node = '', f, time, error }: Op): Occurrence => ({
   subject: node,
   quote() {
-    const reply = truncate(String(error).replace(unexpectedReply, '').replace(declaredRefusal, ''), quotedLengthMax);
+    const reply = truncate(
+      maskCredentials(String(error).replace(unexpectedReply, '').replace(declaredRefusal, '')),
+      quotedLengthMax,
+    );
     return `${node} answered the ${f} at ${nsAsSeconds(time)} with "${reply}".`;
   },
 });
@@ -202,16 +214,26 @@ function unfiredFaults({ test: { spec, nodeIds }, history }: CheckedRun): readon
   });
 }
 
-const isUnexpectedRead = ({ type, f, error }: Op): boolean =>
-  type === 'fail' && f === 'read' && isUnexpectedReply(error);
+const isFailedRead = ({ type, f }: Op): boolean => type === 'fail' && f === 'read';
+
+/** Returns a reply without its numbers, which may be a key or a node. */
+const formOf = ({ error }: Op): string => String(error).replace(unexpectedReply, '').replace(/\d+/g, '#');
 
 /** A change with an unknown outcome hides nothing, because every checker allows for both. A failed read is dropped. */
 function unexpectedReplies({ test, history, checkers }: CheckedRun, completions: readonly Op[]): readonly RunGap[] {
-  const reads = completions.filter(isUnexpectedRead);
-  const changes = completions.filter(({ type, error }) => type === 'info' && isUnexpectedReply(error));
+  const failedReads = completions.filter((op) => isFailedRead(op) && hasErrorReply(op) && !isDeclaredRefusal(op.error));
+  const unknownChanges = completions.filter(({ type, error }) => type === 'info' && isUnexpectedReply(error));
+  // A protocol may have no way to mark an error. But neither data nor an acknowledgment would answer both kinds of op.
+  const formsOfChanges = new Set(unknownChanges.map(formOf));
+  const isRefusal = (op: Op): boolean => typeof op.value !== 'number' && formsOfChanges.has(formOf(op));
+  const refusals = new Set(failedReads.filter((op) => !isUnexpectedReply(op.error) || isRefusal(op)));
+  const formsOfRefusals = new Set([...refusals].map(formOf));
+  const reads = failedReads.filter((op) => !refusals.has(op));
+  const changes = unknownChanges.filter((op) => !formsOfRefusals.has(formOf(op)));
+  const readLines = new Set(reads.map(({ index }) => index));
   const atFaceValue = (op: Op): Op => {
     const { error: _, ...others } = op;
-    return isUnexpectedRead(op) ? { ...others, type: 'ok' } : op;
+    return readLines.has(op.index) ? { ...others, type: 'ok' } : op;
   };
   const taken = reads.length > 0 && History.from([...history.ops()].map(atFaceValue));
   const wouldFail =
@@ -219,9 +241,12 @@ function unexpectedReplies({ test, history, checkers }: CheckedRun, completions:
     test.checkers.some((each) => checkers[each.name]?.valid === true && checkSafely(each, taken).valid === false);
   // A reply with a value is the better example.
   const valuesFirst = [...reads.filter(({ value }) => value !== null), ...reads.filter(({ value }) => value === null)];
+  const isClusterFile = test.system.kind === 'server' && test.system.clusterFile !== undefined;
   return [
     ...gapOf('unexpected-read', valuesFirst.map(ofOp), wouldFail),
     ...gapOf('unexpected-change', changes.map(ofOp)),
+    // Other clients classify their errors themselves.
+    ...gapOf('presumed-refusal', isClusterFile ? [...refusals].map(ofOp) : []),
   ];
 }
 
@@ -289,20 +314,30 @@ function clusterGaps({ test, history, execution }: CheckedRun, completions: read
   ];
 }
 
-/** If some node refuses reads even without faults, any node may do so after a change of the leader. */
+/**
+ * If some node refuses reads even without faults, any node may do so after a change of the leader. A refusal then counts only if its
+ * node answers other final reads, and several nodes return the key, because the nodes may hold different shards.
+ */
 function refusedFinalReads(history: History, nodes: readonly string[], completions: readonly Op[]): readonly Op[] {
   const finalLine = lineOfPhase(history, 'final-reads');
   if (finalLine === undefined) return [];
   const reads = completions.filter(({ f }) => f === 'read');
   const firstFaultNs = faultOpsOf(history)[0]?.time ?? history.time(finalLine);
-  const isServing = (node: string): boolean =>
-    reads.some((op) => op.node === node && op.type === 'ok' && op.time < firstFaultNs);
-  if (!nodes.every(isServing)) return [];
+  const servingNodesOf = (ops: readonly Op[]): ReadonlySet<string | undefined> =>
+    new Set(ops.filter(({ type }) => type === 'ok').map(({ node }) => node));
+  const servingAtFirst = servingNodesOf(reads.filter(({ time }) => time < firstFaultNs));
+  const haveAllServed = nodes.every((node) => servingAtFirst.has(node));
   const finalReads = reads.filter(({ time }) => time >= history.time(finalLine));
   const lastReads = [...new Map(finalReads.map((op) => [valueKey([op.node ?? '', op.key ?? null]), op])).values()];
+  const servingAtLast = servingNodesOf(lastReads);
   const keyOf = ({ key = null }: Op): string => valueKey(key);
-  const presentKeys = new Set(lastReads.filter(({ type, value }) => type === 'ok' && value !== null).map(keyOf));
-  return lastReads.filter(
-    (op) => op.type === 'fail' && presentKeys.has(keyOf(op)) && !isOutage(op.error) && !isDeclaredRefusal(op.error),
+  const present = groupBy(
+    lastReads.filter(({ type, value }) => type === 'ok' && value !== null),
+    keyOf,
   );
+  return lastReads.filter((op) => {
+    if (op.type !== 'fail' || isOutage(op.error) || isDeclaredRefusal(op.error)) return false;
+    const holders = present.get(keyOf(op))?.length ?? 0;
+    return haveAllServed ? holders > 0 : holders > 1 && servingAtLast.has(op.node);
+  });
 }

@@ -11,7 +11,7 @@ import { orUndefined } from '../support/or-undefined.ts';
 
 const quotingFields = [
   ...(['checkers', 'headline', 'warnings', 'errorsWithoutFaults', 'skippedChecks', 'cause', 'crashWindow'] as const),
-  ...(['logComparison', 'unsyncedWrites', 'clusterTrace', 'quotes'] as const),
+  ...(['logComparison', 'unsyncedWrites', 'clusterTrace', 'quotes', 'gaps'] as const),
 ];
 
 export function maskedResults(results: Results, mask = maskOutput): Results {

@@ -5,6 +5,7 @@ import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { describeActivity } from '../../harness/results/activity.ts';
 import { describeEvidenceGap } from '../../harness/results/gaps.ts';
 import type { ListedRun, RunsResults } from '../../harness/results/results.ts';
+import { isRoutineGap } from '../../harness/results/run-gaps.ts';
 import { displayCount, displayList, plural } from '../../history/display.ts';
 import { listAtMost } from '../explain/field-text.ts';
 import { type Style, SummaryWriter, type Terminal } from './summary-writer.ts';
@@ -45,7 +46,7 @@ export function renderSeeds(summary: SeedsSummary, terminal: Terminal): string {
     );
   }
   for (const gap of failed === 0 ? (summary.gaps ?? []) : [])
-    if (!gap.preventsPass) writer.paragraph(`Set aside: ${describeEvidenceGap(gap)}`);
+    if (!gap.preventsPass && !isRoutineGap(gap)) writer.paragraph(`Set aside: ${describeEvidenceGap(gap)}`);
   if (activity !== undefined) {
     writeReasons(writer, failedRuns, firstFailure?.seed, 'invalid', 'red');
     writeReasons(writer, unknownRuns, undefined, 'unknown', 'yellow');

@@ -3,7 +3,8 @@
 import { runErrorChecker } from '../../../explore/runs/job.ts';
 import type { Formation } from '../../../explore/self-checks/formation.ts';
 import { describeError, kindOfError } from '../../../harness/results/errors-without-faults.ts';
-import { conclude } from '../../../harness/results/gaps.ts';
+import { conclude, describeSetAside } from '../../../harness/results/gaps.ts';
+import { isRoutineGap } from '../../../harness/results/run-gaps.ts';
 import { capitalize, displayCount, displayList, displayMs, plural } from '../../../history/display.ts';
 import { listAtMost } from '../../../reports/explain/field-text.ts';
 import { describeEffort, describeFaultKinds } from '../../../reports/terminal/search-progress.ts';
@@ -42,7 +43,7 @@ export const headlineOfFinding = ({ shrunk, violation: { checker, reason }, isUn
 
 /** Returns what the runs did, by label. */
 export function testedBy(results: ExploreResults): readonly (readonly [label: string, text: string])[] {
-  const { progress, workloads = [], nodeCounts = [], situations = [], corpus, formation, controlNoticedBy } = results;
+  const { progress, workloads = [], nodeCounts = [], situations = [], corpus } = results;
   const reached = situations.filter(({ isReached }) => isReached).map(({ situation }) => situation);
   const earlier = corpus?.earlierRuns ? `, after ${plural(corpus.earlierRuns, 'run')} of earlier searches` : '';
   const rows = {
@@ -52,29 +53,34 @@ export function testedBy(results: ExploreResults): readonly (readonly [label: st
     server: progress.versions?.join(' and ') ?? '',
     faults: describeFaultKinds(progress) || 'none',
     reached: reached.join(', '),
-    failover: formation === undefined ? '' : describeFormation(formation),
-    control: controlNoticedBy ? `the ${controlNoticedBy} check noticed a deliberate loss of data` : '',
+  };
+  return [...Object.entries(rows).filter(([, text]) => text !== ''), ...selfChecksOf(results)];
+}
+
+/** Returns what the self-checks have shown, by label. */
+export function selfChecksOf({ formation, controlNoticedBy }: ExploreResults): readonly (readonly [string, string])[] {
+  const rows = {
+    'node loss': formation === undefined ? '' : describeFormation(formation),
+    control: controlNoticedBy === undefined ? '' : `the ${controlNoticedBy} check noticed a deliberate loss of data`,
   };
   return Object.entries(rows).filter(([, text]) => text !== '');
 }
 
-function describeFormation({ survivesAfterMs, takeoverMs }: Formation): string {
+function describeFormation({ survivesAfterMs, takeoverMs, lostNode }: Formation): string {
   const wait = `, once the cluster had ${displayMs(survivesAfterMs)} to form; most runs waited for that`;
-  return `writes resumed ${displayMs(takeoverMs)} after the loss of a node${survivesAfterMs > 0 ? wait : ''}`;
+  return `a write succeeded ${displayMs(takeoverMs)} after the loss of ${lostNode === 'leader' ? 'the leader' : lostNode}${survivesAfterMs > 0 ? wait : ''}`;
 }
 
-/** Returns the evidence that the verdict leaves out. The entries that prevent a pass come first. */
+/** Returns the evidence that the verdict leaves out, apart from routine gaps. The entries that prevent a pass come first. */
 export function setAsideBy(results: ExploreResults): readonly Limit[] {
   const { gaps = [], abortedRuns = [], warnings = [], errorsWithoutFaults = [], nearMisses = [], findings } = results;
   const errors = errorsWithoutFaults.filter(
     (error) => !findings.some(({ violation }) => violation.kind === kindOfError(error)),
   );
   return [
-    ...gaps.map(({ reason, subjects, count = 1, example, remedy, reproduce }) => {
-      const extent = [displayList(subjects), count > 1 && `${displayCount(count)} times`].filter(Boolean).join(', ');
-      const quotation = example === undefined ? '' : ` ${count > 1 ? 'The first: ' : ''}${example}`;
-      return { text: `${capitalize(reason)}${extent && ` (${extent})`}.${quotation}`, remedy, reproduce };
-    }),
+    ...gaps
+      .filter((gap) => !isRoutineGap(gap))
+      .map((gap) => ({ text: capitalize(describeSetAside(gap)), remedy: gap.remedy, reproduce: gap.reproduce })),
     ...abortedRuns.map(({ reason, reproduce }) => ({
       text: sentence(`A run ended in an error instead of a verdict: ${reason}`),
       reproduce,

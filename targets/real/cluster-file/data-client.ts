@@ -86,7 +86,7 @@ export class DataClient implements SystemClient {
     if (resemblance === 'same') return { type: 'ok' };
     if (this.#reader.means('refusal', fields)) return refusalOf(fields);
     // A delete of a missing key often has a reply of its own.
-    const mayLackKey = name === 'delete' && fields.reply.kind !== 'error';
+    const mayLackKey = name === 'delete' && fields.reply.kind !== 'error' && !this.#reader.isMereAcceptance(fields);
     if (mayLackKey || (name === 'cas' && this.#reader.means('mismatch', fields)))
       return { type: 'info', error: 'precondition-failed' };
     const canConfirm = resemblance === 'similar' && (name === 'write' || (name === 'cas' && !isRepeatedValue));
@@ -130,8 +130,9 @@ export class DataClient implements SystemClient {
     if (!this.#reader.means('missing', fields)) {
       const text = this.#reader.textInPlaceOfValue(fields);
       if (text !== undefined && this.#reader.isPartOfValue(text)) return { type: 'ok', value: text };
+      if (text !== undefined) return { ...unexpected, value: text || null };
       const { kind, text: whole } = fields.reply;
-      return text === '' || (kind === 'success' && whole.trim() === '') ? unexpected : refused;
+      return kind === 'success' && whole.trim() === '' ? unexpected : refused;
     }
     if (!this.#reader.isMissingAmbiguous) return { type: 'ok', value: null };
     if (!(await this.#serves(signal))) return refused;

@@ -26,6 +26,9 @@ export class Traffic {
   #bytes = 0;
   /** The number of times that each machine has sent data to each other one, since the start of the world. */
   readonly #arrivals = new Map<string, Map<string, number>>();
+  /** Only the run counts, because a node may have been refused when it tried to join during the set-up. */
+  readonly #withPeers = new Set<string>();
+  readonly #withClients = new Set<string>();
   readonly #calls = new Map<string, number>();
 
   constructor(world: World) {
@@ -36,6 +39,7 @@ export class Traffic {
   begin(nodeIds: readonly string[], fromMs: number | undefined): void {
     this.#begunNs = this.#world.now;
     this.#messages = this.#bytes = 0;
+    this.#withPeers.clear();
     this.recorder?.begin(this.#begunNs);
     if (fromMs === undefined) return;
     const nowUs = (): number => Math.round((this.#world.now - this.#begunNs) / 1000);
@@ -71,6 +75,8 @@ export class Traffic {
   /** Notes that data has gone to a socket of another machine. A datagram for a closed port does not count. */
   noteContact(from: Machine, to: Machine): void {
     if (from === to) return;
+    const clients = this.#world.harness.machine;
+    (from === clients || to === clients ? this.#withClients : this.#withPeers).add(from.id).add(to.id);
     const counts = getOrInsert(this.#arrivals, from.id, () => new Map<string, number>());
     counts.set(to.id, (counts.get(to.id) ?? 0) + 1);
   }
@@ -88,15 +94,6 @@ export class Traffic {
     return this.#arrivals.get(from)?.get(to) ?? 0;
   }
 
-  get #contacts(): NonNullable<Execution['contacts']> {
-    const pairs = [...this.#arrivals].flatMap(([from, counts]) => [...counts.keys()].map((to) => [from, to]));
-    const hasClient = (pair: readonly string[]): boolean => pair.includes(this.#world.harness.machine.id);
-    return {
-      withPeers: [...new Set(pairs.filter((pair) => !hasClient(pair)).flat())],
-      withClients: [...new Set(pairs.filter(hasClient).flat())],
-    };
-  }
-
   arrived(row: number): void {
     this.#log?.arrived(row);
   }
@@ -105,7 +102,7 @@ export class Traffic {
     const log = this.#log;
     return {
       traffic: { messages: this.#messages, bytes: this.#bytes },
-      contacts: this.#contacts,
+      contacts: { withPeers: [...this.#withPeers], withClients: [...this.#withClients] },
       ...(log && { messages: log }),
       ...(this.recorder && { programSteps: this.recorder.steps }),
     };

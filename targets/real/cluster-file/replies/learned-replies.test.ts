@@ -61,7 +61,7 @@ test.each([
 test.each([
   ['the start of a value', '11000', {}, { type: 'ok', value: '11000' }],
   ['nothing', '', {}, { type: 'fail', value: null, error: 'unexpected reply: HTTP 200' }],
-  ['a word', 'BUSY', {}, { type: 'fail', error: 'HTTP 200: BUSY' }],
+  ['a word', 'BUSY', {}, { type: 'fail', value: 'BUSY', error: 'unexpected reply: HTTP 200: BUSY' }],
   [
     'a declared refusal',
     'stale 110000007',

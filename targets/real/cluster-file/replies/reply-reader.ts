@@ -38,9 +38,13 @@ export class ReplyReader {
     return this.#sentValues.has(value);
   }
 
-  /** An acceptance is not learned, because it promises nothing even if the change has taken effect this time. */
+  /** Whether a reply only accepts its request. That promises nothing, unless the user declares it as an acknowledgment. */
+  isMereAcceptance({ reply }: Fields): boolean {
+    return reply.isAcceptance === true && this.#declared.write?.test(describeReply(reply)) !== true;
+  }
+
   learn(meaning: Meaning, fields: Fields): void {
-    if (fields.reply.isAcceptance) return;
+    if (this.isMereAcceptance(fields)) return;
     getOrInsert(this.#patterns, meaning, () => new ReplyPattern()).add(fields);
   }
 

@@ -37,6 +37,10 @@ export async function checkQueue(exchanges: Exchanges, reader: ReplyReader, lagM
       );
     const { enqueue, hasArrived } = await passElement(leader, leader);
     if (!hasArrived) throw notPassed();
+    if (reader.isMereAcceptance(enqueue.fields)) {
+      const remedy = `Change ${exchanges.name('enqueue')} to a request that waits for its result. If this reply does promise that the element is stored, add "ok: HTTP 202".`;
+      throw exchanges.failure('an enqueue was only accepted, not acknowledged', [enqueue], remedy);
+    }
     reader.learn('empty', empty.fields);
     reader.learn('enqueue', enqueue.fields);
   }
