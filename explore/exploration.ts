@@ -7,7 +7,7 @@
 
 import type { ClusterObservations } from '../harness/recording/cluster-behaviour.ts';
 import { GapTally } from '../harness/results/gaps.ts';
-import { isRoutineGap } from '../harness/results/run-gaps.ts';
+import { isRoutineGap } from '../harness/results/run-gap-kinds.ts';
 import { UnmodelledFeatures } from '../harness/results/unmodelled.ts';
 import { withBothNames } from '../harness/spec/former-names.ts';
 import { randomStream } from '../harness/support/random.ts';
@@ -247,7 +247,9 @@ export class Exploration {
   /** The gaps of the self-checks and of all runs. Those that prevent a pass come first, and then those that limit it. */
   get account(): readonly (SearchGap | SelfCheckGap)[] {
     const hasFailedOver = this.observations?.failoverMs !== undefined;
-    const own = this.selfChecks.gaps.filter(({ code }) => code !== 'no-failover' || !hasFailedOver);
+    const isMoot = ({ code }: SelfCheckGap): boolean =>
+      code === 'no-failover' ? hasFailedOver : code === 'no-control' && this.findings.length > 0;
+    const own = this.selfChecks.gaps.filter((gap) => !isMoot(gap));
     const rankOf = (gap: SearchGap | SelfCheckGap): number =>
       gap.preventsPass ? 0 : gap.caveat ? 1 : isRoutineGap(gap) ? 3 : 2;
     return [...this.#gaps.all, ...own].sort((a, b) => rankOf(a) - rankOf(b));

@@ -16,7 +16,7 @@ import type { ClusterObservations } from '../../harness/recording/cluster-behavi
 import type { ErrorWithoutFault } from '../../harness/results/errors-without-faults.ts';
 import type { FunctionCoverage } from '../../harness/results/function-coverage.ts';
 import { conclude, type EvidenceGap } from '../../harness/results/gaps.ts';
-import type { RunGap } from '../../harness/results/run-gaps.ts';
+import type { RunGap } from '../../harness/results/run-gap-kinds.ts';
 import { describeUnmodelled } from '../../harness/results/unmodelled.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { PreparedTest } from '../spec/prepare-test.ts';

@@ -6,7 +6,7 @@ import { type Activity, addActivity } from '../../harness/results/activity.ts';
 import { warningsOfErrors } from '../../harness/results/errors-without-faults.ts';
 import { GapTally } from '../../harness/results/gaps.ts';
 import type { FailedRun, ListedRun, Results, RunsResults, SeedRange } from '../../harness/results/results.ts';
-import { type RunGap, warningsOfGaps } from '../../harness/results/run-gaps.ts';
+import { type RunGap, warningsOfGaps } from '../../harness/results/run-gap-kinds.ts';
 import { describeUnreached } from '../../harness/results/tested.ts';
 import { describeUnmodelled, UnmodelledFeatures } from '../../harness/results/unmodelled.ts';
 import { scenarioVerdictOf } from '../../harness/scenarios/scenario-result.ts';

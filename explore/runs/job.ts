@@ -13,7 +13,7 @@ import type { NativeTranscript, RunInput } from '../../harness/results/execution
 import type { ExecutableReport, FunctionRequest } from '../../harness/results/function-coverage.ts';
 import { GapTally } from '../../harness/results/gaps.ts';
 import type { Results } from '../../harness/results/results.ts';
-import type { RunGap } from '../../harness/results/run-gaps.ts';
+import type { RunGap } from '../../harness/results/run-gap-kinds.ts';
 import { asViolation, failingOnError, isSuspect } from '../../harness/results/scenario-errors.ts';
 import { type UnmodelledFeature, UnmodelledFeatures } from '../../harness/results/unmodelled.ts';
 import type { Journal, LineCoverage } from '../../harness/run/interfaces.ts';

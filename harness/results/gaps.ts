@@ -47,14 +47,15 @@ export interface Conclusion {
 /**
  * Derives the verdict and the headline of a run or a search.
  *
+ * @param gaps A gap that only limits the headline may be given as its caveat.
  * @param claim A clause that says what a pass has shown.
  */
 export function conclude(
   given: Readonly<Record<string, Verdict>>,
-  gaps: readonly EvidenceGap[],
+  gaps: readonly (EvidenceGap | { readonly caveat: string })[],
   claim = 'every check passed',
 ): Conclusion {
-  const open = gaps.find(({ preventsPass }) => preventsPass);
+  const open = gaps.find((gap): gap is EvidenceGap => 'preventsPass' in gap && gap.preventsPass === true);
   const evidence = open && ({ valid: 'unknown', reason: describeEvidenceGap(open).replace(/\.$/, '') } as const);
   const checks = evidence === undefined ? given : { ...given, [evidenceChecker]: evidence };
   const valid = worst(Object.values(checks).map((verdict) => verdict.valid));
@@ -65,7 +66,7 @@ export function conclude(
     return { valid, checks, headline: reason };
   }
   const caveats = [...new Set(gaps.flatMap(({ caveat }) => caveat ?? []))];
-  return { valid, checks, headline: caveats.length === 0 ? claim : `${claim}, but ${caveats.join(', and ')}` };
+  return { valid, checks, headline: caveats.length === 0 ? claim : `${claim}, but ${caveats.join(' and ')}` };
 }
 
 /** Adds up the gaps of many runs. Each keeps the example and any further fields of its first run. */

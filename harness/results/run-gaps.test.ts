@@ -79,6 +79,12 @@ describe('a refused final read', () => {
     expect(outcomesOf(steps)).toEqual([['refused-final-read', true]]);
   });
 
+  test('does not prevent a pass if a connection broke', () => {
+    const steps = stepsWith(read('n2', 5), [failedRead('n2', 'socket hang up')]);
+    const execution = { ...connected, thrownErrors: ['socket hang up'] };
+    expect(outcomesOf(steps, { execution })).toEqual([['refused-final-read', false]]);
+  });
+
   test('prevents a pass if its node serves other keys, and two others have this one', () => {
     const otherKey = read('n2', null).map((op) => ({ ...op, key: 2 }));
     const steps = [kill, write, finalReads, read('n1', 5), otherKey, failedRead('n2', 'HTTP 500: no block')];

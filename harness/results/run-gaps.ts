@@ -7,7 +7,7 @@ import { countFaults } from '../../checkers/properties/faults.ts';
 import { isOutage } from '../../checkers/properties/majority-served.ts';
 import { lineOfPhase } from '../../checkers/properties/phases.ts';
 import type { TotalQueueVerdict } from '../../checkers/properties/total-queue.ts';
-import { capitalize, displayText, plural, truncate } from '../../history/display.ts';
+import { displayText, plural, truncate } from '../../history/display.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import { declaredRefusal, isDeclaredRefusal, isUnexpectedReply, unexpectedReply } from '../../history/refusal.ts';
@@ -21,100 +21,10 @@ import { beginsFault, faultOpsOf } from '../spec/fault.ts';
 import { clientNodesOf } from '../systems/roles.ts';
 import type { ServerDefinition } from '../systems/server-definition.ts';
 import type { ExcusedExit, Execution, NodeExit } from './execution.ts';
-import { describeEvidenceGap, type EvidenceGap } from './gaps.ts';
 import { quoteLogBriefly } from './log-tail.ts';
 import { isUnexplainedStart, retriedStartsOf } from './node-exits.ts';
+import { type RunGap, runGapKinds } from './run-gap-kinds.ts';
 import type { SkippedCheck } from './skipped-checks.ts';
-
-/** The rules under which a run sets evidence aside. Each reason is a clause, and each remedy a sentence. */
-export const runGapKinds = {
-  'unexpected-read': {
-    reason: 'a read got a reply that is neither an error nor a known answer, and was counted as failed',
-    remedy: 'If such a reply is a refusal, add "refusal: TEXT" to the cluster file, with text that only refusals have.',
-  },
-  'unexpected-change': {
-    reason: 'a change got a reply that is neither an error nor a known acknowledgment, so its outcome is unknown',
-    remedy:
-      'If that reply promises that a write is stored, add "ok: TEXT" to the cluster file. If it is a refusal, add "refusal: TEXT".',
-  },
-  'presumed-refusal': {
-    reason: 'a read got a reply without data, or reads and changes got the same reply, which was taken as a refusal',
-    remedy: 'If such a reply means that the key is missing, add "missing: TEXT" to the cluster file.',
-  },
-  'declared-refusal': {
-    reason: 'a reply matched "refusal" in the cluster file, so its op was taken to have had no effect',
-    remedy: 'Check that the server never applies a request to which it gives this reply.',
-  },
-  'refused-final-read': {
-    reason: 'a node that serves reads refused final reads that others answered, so its data was not checked',
-    remedy:
-      'If this reply means that the key is missing, add "missing: TEXT" to the cluster file. If the node may refuse, add "refusal: TEXT".',
-  },
-  'excused-loss': {
-    reason: 'acknowledged elements were never dequeued, but dequeues with an unknown outcome may have taken them',
-    remedy: 'If this reply means that nothing was dequeued, add "refusal: TEXT" to the cluster file.',
-    caveat: 'some acknowledged elements were never dequeued',
-  },
-  'isolated-node': {
-    reason: 'a node exchanged no data with any other node during the run, and served no request',
-    remedy:
-      'Correct the address at which it joins. To wait until it has joined, add "setUp: REQUEST => TEXT" to the cluster file.',
-    caveat: 'some nodes took no part',
-  },
-  'unconfirmed-node': {
-    reason: 'a node served no request, and only the simulator shows whether it replicates',
-    remedy: 'Run the test once with --runtime sim, or let the node answer reads.',
-    caveat: 'some nodes were not seen to take part',
-  },
-  'unreached-node': {
-    reason: 'a node received no data at all, although the history has ops of it',
-    remedy: 'Put {ip}:{port} where the request lines have an address.',
-  },
-  'retried-start': {
-    reason: 'a node exited while it started, and ftest started it again, as a service manager would',
-    remedy: 'Check that its log names a missing peer as the reason.',
-  },
-  'unexplained-start': {
-    reason: 'a node exited while it started, before it had tried to reach any peer, and only a later start worked',
-    remedy:
-      'Fix the error in its log. If it needs a step before each start, such as removing a lock file, add that to its start line.',
-  },
-  'excused-exit': {
-    reason: 'a node exited after a fault of its disk or of a system call, which excuses that',
-    remedy: 'Check that its log names that fault as the reason.',
-  },
-  'replica-not-compared': {
-    reason: 'the data of a replica was not compared with that of the others',
-    remedy: 'Give the target digests, or let the node answer reads.',
-  },
-  'skipped-check': {
-    reason: 'a check that the target declares could not be made',
-    remedy: 'Run the test once in a way that allows this check.',
-  },
-  'fault-not-fired': {
-    reason: 'a scheduled fault had no effect, because its node was down or its trigger did not occur',
-    remedy: 'The verdict does not cover it.',
-  },
-} as const;
-
-export type RunGap = EvidenceGap<keyof typeof runGapKinds>;
-
-/** The summary of a run has other lines for the remaining kinds, or the user has asked for them. */
-const warnedKinds: readonly RunGap['code'][] = [
-  'unexpected-read',
-  'unexpected-change',
-  'isolated-node',
-  'unconfirmed-node',
-];
-
-/** Whether nearly every run with faults has this kind of gap, so that only reports list it. */
-export const isRoutineGap = ({ code }: EvidenceGap): boolean =>
-  ['presumed-refusal', 'declared-refusal', 'fault-not-fired'].includes(code);
-
-export const warningsOfGaps = (gaps: readonly RunGap[] = []): readonly string[] =>
-  gaps
-    .filter(({ code, preventsPass }) => !preventsPass && warnedKinds.includes(code))
-    .map((gap) => capitalize(describeEvidenceGap(gap)));
 
 interface CheckedRun {
   readonly test: Test;
@@ -162,6 +72,10 @@ function serverGaps(run: CheckedRun, { clusterFile }: ServerDefinition): readonl
     ...gapOf('declared-refusal', completions.filter(({ error }) => isDeclaredRefusal(error)).map(ofOp)),
   ];
 }
+
+/** Whether an op's error is a reply of its node. A client throws an error if a connection breaks. */
+const hasErrorReply = ({ error }: Op, { thrownErrors = [] }: Execution): boolean =>
+  error !== undefined && !isOutage(error) && !thrownErrors.includes(String(error));
 
 const hasFaults = (history: History): boolean => Object.keys(countFaults(history)).length > 0;
 
@@ -220,8 +134,11 @@ const isFailedRead = ({ type, f }: Op): boolean => type === 'fail' && f === 'rea
 const formOf = ({ error }: Op): string => String(error).replace(unexpectedReply, '').replace(/\d+/g, '#');
 
 /** A change with an unknown outcome hides nothing, because every checker allows for both. A failed read is dropped. */
-function unexpectedReplies({ test, history, checkers }: CheckedRun, completions: readonly Op[]): readonly RunGap[] {
-  const failedReads = completions.filter((op) => isFailedRead(op) && hasErrorReply(op) && !isDeclaredRefusal(op.error));
+function unexpectedReplies(run: CheckedRun, completions: readonly Op[]): readonly RunGap[] {
+  const { test, history, execution, checkers } = run;
+  const failedReads = completions.filter(
+    (op) => isFailedRead(op) && hasErrorReply(op, execution) && !isDeclaredRefusal(op.error),
+  );
   const unknownChanges = completions.filter(({ type, error }) => type === 'info' && isUnexpectedReply(error));
   // A protocol may have no way to mark an error. But neither data nor an acknowledgment would answer both kinds of op.
   const formsOfChanges = new Set(unknownChanges.map(formOf));
@@ -251,11 +168,11 @@ function unexpectedReplies({ test, history, checkers }: CheckedRun, completions:
 }
 
 /** Only a fault explains why a server would take an element and not deliver it. */
-function excusedLoss({ history, checkers }: CheckedRun, completions: readonly Op[]): readonly RunGap[] {
+function excusedLoss({ history, execution, checkers }: CheckedRun, completions: readonly Op[]): readonly RunGap[] {
   const { valid, missingCount = 0 }: Partial<TotalQueueVerdict> = checkers['total-queue'] ?? {};
   if (valid !== true || missingCount === 0) return [];
   const unknown = completions.filter(({ type, f }) => type === 'info' && f === 'dequeue');
-  const refusals = repeatedRefusals(history, completions);
+  const refusals = repeatedRefusals(history, execution, completions);
   const refused = unknown.filter((op) => refusals.has(op));
   const preventsPass = !hasFaults(history) || missingCount > unknown.length - refused.length;
   const examples = (preventsPass && refused.length > 0 ? refused : unknown).map(ofOp);
@@ -265,24 +182,16 @@ function excusedLoss({ history, checkers }: CheckedRun, completions: readonly Op
 /** A deposed leader replies to its pending requests late, and has served or been silent before. */
 const refusalNsMax = 50 * nsPerMs;
 
-const hasErrorReply = ({ error }: Op): boolean => error !== undefined && !isOutage(error);
-
 /** Returns the ops to which a node that was already refusing has promptly replied with an error. At face value, they had no effect. */
-function repeatedRefusals(history: History, completions: readonly Op[]): ReadonlySet<Op> {
+function repeatedRefusals(history: History, execution: Execution, completions: readonly Op[]): ReadonlySet<Op> {
   const refusals = new Set<Op>();
   const latest = new Map<string | undefined, Op>();
   for (const op of completions.toSorted((a, b) => a.index - b.index)) {
     const previous = latest.get(op.node);
     const invokedNs = history.time(history.invocationOf(op.index));
     const isPrompt = op.time - invokedNs < refusalNsMax;
-    if (
-      isPrompt &&
-      hasErrorReply(op) &&
-      previous !== undefined &&
-      hasErrorReply(previous) &&
-      previous.time <= invokedNs
-    )
-      refusals.add(op);
+    const wasRefusing = previous !== undefined && previous.time <= invokedNs && hasErrorReply(previous, execution);
+    if (wasRefusing && isPrompt && hasErrorReply(op, execution)) refusals.add(op);
     latest.set(op.node, op);
   }
   return refusals;
@@ -298,6 +207,9 @@ function clusterGaps({ test, history, execution }: CheckedRun, completions: read
   const firstRefusalsOf = (candidates: readonly string[]): readonly Occurrence[] =>
     candidates.map(opsOf).flatMap((ops) => (ops.every(({ type }) => type !== 'ok') ? ops.slice(0, 1).map(ofOp) : []));
   const idle = firstRefusalsOf(isolated.filter((node) => !unreached.includes(node)));
+  const refused = refusedFinalReads(history, nodes, completions);
+  // The first request after a restart may find its connection closed.
+  const replies = refused.filter((op) => hasErrorReply(op, execution));
   return [
     // A run without faults claims nothing about replication.
     ...gapOf('isolated-node', idle, hasFaults(history)),
@@ -310,7 +222,7 @@ function clusterGaps({ test, history, execution }: CheckedRun, completions: read
       })),
       true,
     ),
-    ...gapOf('refused-final-read', refusedFinalReads(history, nodes, completions).map(ofOp), true),
+    ...gapOf('refused-final-read', (replies.length > 0 ? replies : refused).map(ofOp), replies.length > 0),
   ];
 }
 

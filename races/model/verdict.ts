@@ -1,6 +1,7 @@
 /** The verdict of a search for races. */
 
-import type { Validity } from '../../checkers/checker.ts';
+import type { Validity, Verdict } from '../../checkers/checker.ts';
+import { conclude } from '../../harness/results/gaps.ts';
 import { maskOutput } from '../../harness/secrets/secrets.ts';
 import { plural } from '../../history/display.ts';
 import type { RaceKind } from '../serial/outcome.ts';
@@ -145,19 +146,23 @@ export function verdictOfRaces(
 ): Pick<RaceResults, 'valid' | 'reason'> {
   const { findings, accepted, newlyAccepted, counts } = search;
   const found = plural(findings.length, 'finding');
-  if (findings.some(({ fails }) => fails)) return { valid: false, reason: found };
   const obstacle = whyInconclusive(search);
-  if (obstacle !== undefined) return { valid: 'unknown', reason: obstacle };
-  const pairs = plural(counts.pairs, 'pair');
+  const checks: Readonly<Record<string, Verdict>> = {
+    findings: { valid: !findings.some(({ fails }) => fails), reason: found },
+    search: obstacle === undefined ? { valid: true } : { valid: 'unknown', reason: obstacle },
+  };
   const isPartial = counts.pairsTested < counts.pairs;
   const caveats = [
     ...(hasFailedTest(search) ? ['a test failed'] : []),
     ...(lostWritesOf(search) ? ['a recorded write was not repeated'] : []),
     ...(isPartial ? [describeShare(counts)] : []),
-  ];
-  const caveat = caveats.length === 0 ? '' : `, but ${caveats.join(' and ')}`;
-  if (newlyAccepted > 0) return { valid: true, reason: `${found} accepted${caveat}` };
-  if (findings.length > 0) return { valid: true, reason: `${found} in which only the replies differ${caveat}` };
-  const noun = accepted.length > 0 ? 'new finding' : 'finding';
-  return { valid: true, reason: `no ${noun}${isPartial ? '' : ` in ${pairs}`}${caveat}` };
+  ].map((caveat) => ({ caveat }));
+  const claim = (): string => {
+    if (newlyAccepted > 0) return `${found} accepted`;
+    if (findings.length > 0) return `${found} in which only the replies differ`;
+    const noun = accepted.length > 0 ? 'new finding' : 'finding';
+    return `no ${noun}${isPartial ? '' : ` in ${plural(counts.pairs, 'pair')}`}`;
+  };
+  const { valid, headline } = conclude(checks, caveats, claim());
+  return { valid, reason: headline };
 }

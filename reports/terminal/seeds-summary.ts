@@ -5,7 +5,7 @@ import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { describeActivity } from '../../harness/results/activity.ts';
 import { describeEvidenceGap } from '../../harness/results/gaps.ts';
 import type { ListedRun, RunsResults } from '../../harness/results/results.ts';
-import { isRoutineGap } from '../../harness/results/run-gaps.ts';
+import { isRoutineGap } from '../../harness/results/run-gap-kinds.ts';
 import { displayCount, displayList, plural } from '../../history/display.ts';
 import { listAtMost } from '../explain/field-text.ts';
 import { type Style, SummaryWriter, type Terminal } from './summary-writer.ts';

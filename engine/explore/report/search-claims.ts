@@ -4,7 +4,7 @@ import { runErrorChecker } from '../../../explore/runs/job.ts';
 import type { Formation } from '../../../explore/self-checks/formation.ts';
 import { describeError, kindOfError } from '../../../harness/results/errors-without-faults.ts';
 import { conclude, describeSetAside } from '../../../harness/results/gaps.ts';
-import { isRoutineGap } from '../../../harness/results/run-gaps.ts';
+import { isRoutineGap } from '../../../harness/results/run-gap-kinds.ts';
 import { capitalize, displayCount, displayList, displayMs, plural } from '../../../history/display.ts';
 import { listAtMost } from '../../../reports/explain/field-text.ts';
 import { describeEffort, describeFaultKinds } from '../../../reports/terminal/search-progress.ts';
