@@ -32,7 +32,7 @@ const search = (config, flags = '') =>
 test('a run waits for the nodes that join late', async () => {
   const config = clusterFile('late-join', { joinsAfterS: 5 });
   const { valid, gaps, tested } = await resultsOf(`test --config ${config} --time-limit 2 --nemesis partition`);
-  expect([valid, gaps.map(({ code }) => code)]).toEqual([true, ['presumed-refusal']]);
+  expect([valid, gaps.map(({ code }) => code)]).toEqual([true, ['unread-node', 'presumed-refusal']]);
   expect(tested.messagesPerOp).toBeGreaterThan(0.2);
 });
 

@@ -26,13 +26,12 @@ function experimentOn({ formsAfterMs = 0, takeoverMs = 500, hasLeader = true }, 
     faults.push(fault);
     experiment.record(job, hasLeader || !fault.includes('leader') ? { takeover } : {});
   }
-  return { result: experiment.result, formationMs: experiment.formationMs, gaps: experiment.gaps, faults };
+  return { result: experiment.result, gaps: experiment.gaps, faults };
 }
 
 test('a cluster that survives at once needs one run, and no wait', () => {
   expect(experimentOn({})).toEqual({
-    result: { survivesAfterMs: 0, takeoverMs: 500, lostNode: 'leader' },
-    formationMs: 0,
+    result: { survivesAfterMs: 0, takeoverMs: 500, lostNode: 'leader', formationMs: 0 },
     gaps: [],
     faults: ['at 1 s kill leader'],
   });
@@ -46,9 +45,8 @@ test.each([
   [10_000, 500, 16_000],
   [30_000, 30_000, 32_000],
 ])('one that forms in %i ms and takes over in %i ms survives after %i ms', (formsAfterMs, takeoverMs, expected) => {
-  const { result, formationMs, faults } = experimentOn({ formsAfterMs, takeoverMs });
-  expect(result).toEqual({ survivesAfterMs: expected, takeoverMs, lostNode: 'leader' });
-  expect(formationMs).toBe(1.5 * expected);
+  const { result, faults } = experimentOn({ formsAfterMs, takeoverMs });
+  expect(result).toEqual({ survivesAfterMs: expected, takeoverMs, lostNode: 'leader', formationMs: 1.5 * expected });
   expect(faults.length).toBeLessThanOrEqual(5);
 });
 

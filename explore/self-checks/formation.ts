@@ -19,6 +19,8 @@ import { experimentOf, type SelfCheck, type SelfCheckGap } from './self-check.ts
 export interface Formation {
   /** The shortest tested wait between the set-up and the load after which it survived the loss of its leader. */
   readonly survivesAfterMs: number;
+  /** The `--formation` of most later runs, which adds a margin. */
+  readonly formationMs: number;
   /** `leader`, or the name of the first node if no leader was known. */
   readonly lostNode: string;
   /** The time from that loss until another node acknowledged a write. */
@@ -57,7 +59,7 @@ export class FormationExperiment implements SelfCheck {
   #findsLeader = true;
   /** The longest wait that was too short, even with enough time to take over. */
   #tooShort = -1;
-  #survived: (Omit<Formation, 'survivesAfterMs'> & { readonly wait: number }) | undefined;
+  #survived: (Pick<Formation, 'takeoverMs' | 'lostNode'> & { readonly wait: number }) | undefined;
   #failed: { readonly spec: TestSpec; readonly lostNode: string } | undefined;
 
   /**
@@ -119,12 +121,7 @@ export class FormationExperiment implements SelfCheck {
   get result(): Formation | undefined {
     if (this.#next !== undefined || this.#survived === undefined) return undefined;
     const { wait, ...takeover } = this.#survived;
-    return { survivesAfterMs: waitsMs[wait]!, ...takeover };
-  }
-
-  /** The wait for the runs of the search. */
-  get formationMs(): number {
-    return waitFactor * (this.result?.survivesAfterMs ?? 0);
+    return { survivesAfterMs: waitsMs[wait]!, formationMs: waitFactor * waitsMs[wait]!, ...takeover };
   }
 
   get gaps(): readonly SelfCheckGap[] {

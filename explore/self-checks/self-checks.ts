@@ -41,7 +41,7 @@ export class SelfChecks {
     for (const [index, report] of reports.entries())
       if (report !== undefined) this.#planned[index]!.record(jobs[index]!, report);
     this.#planned = [];
-    if (this.#context && this.formation) this.#context.starts.formationMs = this.formation.formationMs;
+    if (this.#context !== undefined) this.#context.starts.formationMs = this.formation?.result?.formationMs ?? 0;
   }
 
   get gaps(): readonly SelfCheckGap[] {

@@ -25,7 +25,8 @@ export const runGapKinds = {
   'refused-final-read': {
     reason: 'a node that serves reads refused final reads that others answered, so its data was not checked',
     remedy:
-      'If this reply means that the key is missing, add "missing: TEXT" to the cluster file. If the node may refuse, add "refusal: TEXT".',
+      'If this reply means that the key is missing, add "missing: TEXT" to the cluster file. If the node may refuse, add "refusal: TEXT". Otherwise it is a bug.',
+    caveat: 'some final reads were refused',
   },
   'excused-loss': {
     reason: 'acknowledged elements were never dequeued, but dequeues with an unknown outcome may have taken them',
@@ -42,6 +43,10 @@ export const runGapKinds = {
     reason: 'a node served no request, and only the simulator shows whether it replicates',
     remedy: 'Run the test once with --runtime sim, or let the node answer reads.',
     caveat: 'some nodes were not seen to take part',
+  },
+  'unread-node': {
+    reason: 'a node exchanged data with its peers, but served no request, so its own data was not read',
+    remedy: 'That is usual for a follower that refuses clients. If it should serve, check that it has joined.',
   },
   'unreached-node': {
     reason: 'a node received no data at all, although the history has ops of it',
@@ -80,13 +85,14 @@ export type RunGap = EvidenceGap<keyof typeof runGapKinds>;
 const warnedKinds: readonly RunGap['code'][] = [
   'unexpected-read',
   'unexpected-change',
+  'refused-final-read',
   'isolated-node',
   'unconfirmed-node',
 ];
 
 /** Whether nearly every run with faults has this kind of gap, so that only reports list it. */
 export const isRoutineGap = ({ code }: EvidenceGap): boolean =>
-  ['presumed-refusal', 'declared-refusal', 'fault-not-fired'].includes(code);
+  ['unread-node', 'presumed-refusal', 'declared-refusal', 'fault-not-fired'].includes(code);
 
 export const warningsOfGaps = (gaps: readonly RunGap[] = []): readonly string[] =>
   gaps

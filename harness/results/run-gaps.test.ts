@@ -40,7 +40,7 @@ function gapsOf(
   const checkers = { [checker.name]: checker.check(history) };
   expect(checkers[checker.name].valid).toBe(true);
   const gaps = gapsOfRun({ test, history, execution, checkers, skippedChecks });
-  return gaps.filter(({ code }) => withRefusals || code !== 'presumed-refusal');
+  return gaps.filter(({ code }) => withRefusals || !['presumed-refusal', 'unread-node'].includes(code));
 }
 
 const outcomesOf = (...args) => gapsOf(...args).map(({ code, preventsPass = false }) => [code, preventsPass]);
@@ -63,7 +63,10 @@ test('text in place of a value prevents a pass, unless a write gets the same rep
   const refusedWrite = call('n2', 'write', 6, 'info', { error: 'unexpected reply: NOT_LEADER' });
   const steps = [write, finalReads, read('n1', 5), garbled];
   expect(outcomesOf(steps)).toEqual([['unexpected-read', true]]);
-  expect(outcomesOf([refusedWrite, ...steps], { withRefusals: true })).toEqual([['presumed-refusal', false]]);
+  expect(outcomesOf([refusedWrite, ...steps], { withRefusals: true })).toEqual([
+    ['unread-node', false],
+    ['presumed-refusal', false],
+  ]);
 });
 
 test('the example of a gap has no credentials', () => {
@@ -79,10 +82,16 @@ describe('a refused final read', () => {
     expect(outcomesOf(steps)).toEqual([['refused-final-read', true]]);
   });
 
-  test('does not prevent a pass if a connection broke', () => {
+  test('is not a broken connection, unless there are more of those than clients', () => {
     const steps = stepsWith(read('n2', 5), [failedRead('n2', 'socket hang up')]);
     const execution = { ...connected, thrownErrors: ['socket hang up'] };
-    expect(outcomesOf(steps, { execution })).toEqual([['refused-final-read', false]]);
+    expect(outcomesOf(steps, { execution })).toEqual([]);
+    expect(outcomesOf(steps, { execution, spec: { concurrency: 0 } })).toEqual([['refused-final-read', true]]);
+  });
+
+  test('only limits the headline if it is declared', () => {
+    const [gap] = gapsOf(stepsWith(read('n2', 5), [failedRead('n2', 'refused: HTTP 503')]));
+    expect([gap.caveat, gap.preventsPass]).toEqual(['some final reads were refused', undefined]);
   });
 
   test('prevents a pass if its node serves other keys, and two others have this one', () => {
@@ -94,7 +103,6 @@ describe('a refused final read', () => {
 
   test.each([
     ['followers refuse', failedRead('n2', 'not the leader'), [failedRead('n2', 'not the leader')]],
-    ['it is declared', read('n2', 5), [failedRead('n2', 'refused: HTTP 503')]],
     ['a later read succeeds', read('n2', 5), [failedRead('n2', 'loading'), read('n2', 5), read('n1', 5)]],
   ])('is not a gap if %s', (_, first, last) => {
     expect(gapsOf(stepsWith(first, last)).map(({ code }) => code)).not.toContain('refused-final-read');

@@ -207,13 +207,18 @@ function clusterGaps({ test, history, execution }: CheckedRun, completions: read
   const firstRefusalsOf = (candidates: readonly string[]): readonly Occurrence[] =>
     candidates.map(opsOf).flatMap((ops) => (ops.every(({ type }) => type !== 'ok') ? ops.slice(0, 1).map(ofOp) : []));
   const idle = firstRefusalsOf(isolated.filter((node) => !unreached.includes(node)));
-  const refused = refusedFinalReads(history, nodes, completions);
-  // The first request after a restart may find its connection closed.
-  const replies = refused.filter((op) => hasErrorReply(op, execution));
+  const failed = failedFinalReads(history, nodes, completions);
+  const broken = failed.filter((op) => !hasErrorReply(op, execution));
+  // Each client's first request after a restart may find its connection closed.
+  const refused = broken.length > test.spec.concurrency ? failed : failed.filter((op) => hasErrorReply(op, execution));
+  const undeclared = refused.filter(({ error }) => !isDeclaredRefusal(error));
   return [
     // A run without faults claims nothing about replication.
     ...gapOf('isolated-node', idle, hasFaults(history)),
-    ...gapOf('unconfirmed-node', execution.contacts === undefined ? firstRefusalsOf(nodes) : []),
+    ...gapOf(
+      execution.contacts === undefined ? 'unconfirmed-node' : 'unread-node',
+      firstRefusalsOf(nodes.filter((node) => !isolated.includes(node))),
+    ),
     ...gapOf(
       'unreached-node',
       unreached.map((node) => ({
@@ -222,7 +227,7 @@ function clusterGaps({ test, history, execution }: CheckedRun, completions: read
       })),
       true,
     ),
-    ...gapOf('refused-final-read', (replies.length > 0 ? replies : refused).map(ofOp), replies.length > 0),
+    ...gapOf('refused-final-read', (undeclared.length > 0 ? undeclared : refused).map(ofOp), undeclared.length > 0),
   ];
 }
 
@@ -230,7 +235,7 @@ function clusterGaps({ test, history, execution }: CheckedRun, completions: read
  * If some node refuses reads even without faults, any node may do so after a change of the leader. A refusal then counts only if its
  * node answers other final reads, and several nodes return the key, because the nodes may hold different shards.
  */
-function refusedFinalReads(history: History, nodes: readonly string[], completions: readonly Op[]): readonly Op[] {
+function failedFinalReads(history: History, nodes: readonly string[], completions: readonly Op[]): readonly Op[] {
   const finalLine = lineOfPhase(history, 'final-reads');
   if (finalLine === undefined) return [];
   const reads = completions.filter(({ f }) => f === 'read');
@@ -248,7 +253,7 @@ function refusedFinalReads(history: History, nodes: readonly string[], completio
     keyOf,
   );
   return lastReads.filter((op) => {
-    if (op.type !== 'fail' || isOutage(op.error) || isDeclaredRefusal(op.error)) return false;
+    if (op.type !== 'fail' || isOutage(op.error)) return false;
     const holders = present.get(keyOf(op))?.length ?? 0;
     return haveAllServed ? holders > 0 : holders > 1 && servingAtLast.has(op.node);
   });

@@ -95,7 +95,7 @@ export const namesRequests = (stored: readonly string[], requests: readonly stri
 export const hasFullyPassed = ({ status, reason, ordersLeftOut }: RacePair): boolean =>
   (status === 'passed' || status === 'accepted') && reason === undefined && ordersLeftOut === 0;
 
-export const hasFailedTest = ({ gaps }: Pick<RaceResults, 'gaps'>): boolean =>
+export const hasFailedTest = ({ gaps = [] }: Pick<RaceResults, 'gaps'>): boolean =>
   gaps.some(({ code }) => code === 'test-failed');
 
 type Extent = Pick<RaceResults, 'counts' | 'problems' | 'interrupted' | 'hasExplicitLimit' | 'minTested' | 'gaps'>;

@@ -87,7 +87,7 @@ function leaderChanges({ nodeChanges }: Results, lines: Lines): number {
 }
 
 /** Returns the gaps in the coverage, one sentence each. */
-export function untestedBy({ faults: injected, nodeChanges, tested }: Results): readonly string[] {
+export function untestedBy({ faults: injected, nodeChanges, tested, gaps }: Results): readonly string[] {
   // The crashes of an any-order run are steps, which are not counted as faults.
   const hasCrashes = 'any-order' in injected && nodeChanges.some(({ role }) => role === 'down');
   const faults: Results['faults'] = hasCrashes ? { ...injected, kill: 1 } : injected;
@@ -99,7 +99,9 @@ export function untestedBy({ faults: injected, nodeChanges, tested }: Results): 
     coveragePoints.length > coveragePointsMax
       ? [...coveragePoints.slice(0, coveragePointsMax), `${coveragePoints.length - coveragePointsMax} more`]
       : coveragePoints;
+  const unread = gaps?.find(({ code }) => code === 'unread-node')?.subjects;
   return [
+    ...(unread === undefined ? [] : [displayText(`No request succeeded on ${displayList(unread)}.`)]),
     ...(missed.length === 0 ? [] : [`Not tested: ${displayList(missed.map(([, name]) => name))}.`]),
     ...(coveragePoints.length === 0 ? [] : [displayText(`Coverage points not reached: ${displayList(listedPoints)}.`)]),
   ];

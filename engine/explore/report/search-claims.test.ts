@@ -8,7 +8,7 @@ const { results } = sampleExploration();
 test('the headline of a pass counts only the runs with a verdict, and says if they had no faults', () => {
   const headlineWith = (changes) => headlineOf({ ...results, progress: { ...results.progress, ...changes } });
   expect(headlineWith({ unknown: 0 })).toBe('no violation found in 40 runs');
-  expect(headlineWith({ limits: 2 })).toBe('no violation found in 37 of 40 runs');
+  expect(headlineWith({ limits: 2 })).toBe('no violation found in 37 conclusive runs');
   expect(headlineWith({ unknown: 0, faults: {} })).toBe('no violation found in 40 runs without faults');
 });
 

@@ -30,9 +30,9 @@ export function headlineOf({ valid, reason, findings, runs, progress, gaps = [] 
   if (valid === false) return `${plural(findings.length, 'violation')} found in ${plural(runs, 'run')}`;
   if (valid === 'unknown') return `no violation found, but the search is inconclusive: ${reason}`;
   const inconclusive = progress.unknown + progress.limits;
-  const extent = inconclusive === 0 ? '' : `${displayCount(runs - inconclusive)} of `;
+  const extent = inconclusive === 0 ? plural(runs, 'run') : plural(runs - inconclusive, 'conclusive run');
   const faults = Object.keys(progress.faults).length === 0 ? ' without faults' : '';
-  return conclude({}, gaps, `no violation found in ${extent}${plural(runs, 'run')}${faults}`).headline;
+  return conclude({}, gaps, `no violation found in ${extent}${faults}`).headline;
 }
 
 export const headlineOfFinding = ({ shrunk, violation: { checker, reason }, isUnshrunk }: ExploreFinding): string =>
@@ -66,8 +66,8 @@ export function selfChecksOf({ formation, controlNoticedBy }: ExploreResults): r
   return Object.entries(rows).filter(([, text]) => text !== '');
 }
 
-function describeFormation({ survivesAfterMs, takeoverMs, lostNode }: Formation): string {
-  const wait = `, once the cluster had ${displayMs(survivesAfterMs)} to form; most runs waited for that`;
+function describeFormation({ survivesAfterMs, formationMs, takeoverMs, lostNode }: Formation): string {
+  const wait = `, once the cluster had ${displayMs(survivesAfterMs)} to form; most runs had --formation ${formationMs / 1000}`;
   return `a write succeeded ${displayMs(takeoverMs)} after the loss of ${lostNode === 'leader' ? 'the leader' : lostNode}${survivesAfterMs > 0 ? wait : ''}`;
 }
 
