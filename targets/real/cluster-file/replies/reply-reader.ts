@@ -106,7 +106,10 @@ export class ReplyReader {
   textInPlaceOfValue(fields: Fields): string | undefined {
     const name = this.#valueFields.get(fields.outline);
     const isUsual = name !== undefined && fields.reply.kind === 'success' && !this.#mayBeRefusal(fields);
-    return isUsual ? fields.texts.get(name) : undefined;
+    // Plain text has no names of fields, so any refusal of the same length has the same outline.
+    const isNewWord = ([each, text]: readonly [string, string]): boolean =>
+      each !== name && /^\D+$/.test(text) && !this.#usualFields.has(`${each}=${text}`);
+    return isUsual && (fields.isJson || ![...fields.texts].some(isNewWord)) ? fields.texts.get(name) : undefined;
   }
 
   /** Whether the text is the start or the end of a value that was sent, and too long to be a result code. */
