@@ -178,6 +178,7 @@ export class Exploration {
       spec,
       runs,
       before,
+      strategy: account.strategy.name,
       ...(situation && { situation }),
       ...(isHeavy && { isHeavy }),
       ...(takesCensus && { takesCensus }),

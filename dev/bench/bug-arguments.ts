@@ -26,12 +26,12 @@ export function selectCases(names: readonly string[]): readonly BugCase[] {
   return selected;
 }
 
-export function readArguments() {
+export function readArguments(args: readonly string[] = process.argv.slice(2), usualFile = defaultResultsFile) {
   const text = { type: 'string' } as const;
   const ofSearch = { seeds: text, limit: text, shrink: text, build: text, without: text, store: text };
   const options = { ...ofSearch, only: text, first: text, record: text, results: text, compare: text };
-  const { values, positionals } = parseArgs({ allowPositionals: true, options });
-  const { seeds = '1,2,3', limit, shrink = '0', only, first, build = root, results = defaultResultsFile } = values;
+  const { values, positionals } = parseArgs({ args: [...args], allowPositionals: true, options });
+  const { seeds = '1,2,3', limit, shrink = '0', only, first, build = root, results = usualFile } = values;
   if (![undefined, 'affected', 'fixed'].includes(only))
     throw new Error(`--only expects affected or fixed, got ${only}`);
   if (!existsSync(join(build, 'dist/index.js'))) throw new Error(`${build} has no dist/index.js: build it first`);

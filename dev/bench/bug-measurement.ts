@@ -18,16 +18,16 @@ export interface Task {
   readonly limitS: number;
 }
 
-const commitOf = (cwd: string): string =>
+export const commitOf = (cwd: string): string =>
   execaSync('git', ['rev-parse', '--short=8', 'HEAD'], { cwd, reject: false }).stdout || 'unknown';
 
 /** Makes the search in a process of its own, so that it does not profit from the compiled code of another. */
-async function search(request: SearchRequest, cwd: string): Promise<SearchResult> {
+export async function search(request: SearchRequest, cwd: string): Promise<SearchResult> {
   const args = [join(root, 'dist/dev/bench/bug-search.js'), JSON.stringify(request)];
   const { stdout, stderr, failed, exitCode, signal } = await execa(process.execPath, args, { cwd, reject: false });
   if (!failed) return JSON.parse(stdout);
   const problem = `the search ended with ${signal ?? exitCode}: ${stderr.slice(-1000)}`;
-  return { cpuS: 0, runs: 0, found: {}, unmatched: [], notes: [], problem };
+  return { cpuS: 0, runs: 0, failedRuns: [], found: {}, unmatched: [], notes: [], problem };
 }
 
 function print({ id, seed, cpuS, runs, found, checker, reason }: BugResult): void {
@@ -91,7 +91,7 @@ export class Measurement {
     const build = prepared.build ?? this.#args.build;
     const options = { ...prepared.options, ...(without !== undefined && { without }) };
     const request = { build, options, wanted: [...ids.keys()], symptoms: version.symptoms, seed, limitS, shrinkS };
-    const { found, unmatched, notes, problem, ...effort } = await search({ ...request, store }, folder);
+    const { found, unmatched, notes, problem, failedRuns: _, ...effort } = await search({ ...request, store }, folder);
     // An interrupted search is not a miss.
     this.#signal.throwIfAborted();
     const results = [...ids].map(

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { getOrInsert } from '../../checkers/group-by.ts';
 import type * as Library from '../../index.ts';
-import { bugOf, type Sighting, type Symptoms } from './bug-symptoms.ts';
+import { bugOf, ingredientsOf, type Sighting, type Symptoms } from './bug-symptoms.ts';
 import { treeCpuSeconds } from './cpu-time.ts';
 
 export interface SearchRequest {
@@ -13,7 +13,7 @@ export interface SearchRequest {
   readonly build: string;
   /** With `keepGoing`, findings with a half-open connection do not count. */
   readonly options: { readonly target: string; readonly config?: string; readonly [option: string]: string | boolean };
-  /** The search ends when it has found all of these bugs. */
+  /** The search ends when it has found all of these bugs. If there is none, it goes on until its limit. */
   readonly wanted: readonly string[];
   /** If absent, any finding counts as the one wanted bug. */
   readonly symptoms?: Symptoms | undefined;
@@ -36,7 +36,18 @@ export interface TimedFinding extends Effort {
   readonly reason: string;
 }
 
+/** A run with a violation, and how the search had chosen it. */
+export interface FailedRun extends TimedFinding {
+  /** The bug whose symptom it has, or else its kind of violation. */
+  readonly symptom: string;
+  readonly strategy: string | undefined;
+  readonly situation: string | undefined;
+  readonly nodes: number | undefined;
+  readonly ingredients: readonly string[];
+}
+
 export interface SearchResult extends Effort {
+  readonly failedRuns: readonly FailedRun[];
   /** The first finding of each wanted bug. */
   readonly found: Readonly<Record<string, TimedFinding>>;
   /** The first finding of each kind that has none of the symptoms. */
@@ -64,6 +75,7 @@ class MeasuredSearch {
   readonly #stop = new AbortController();
   readonly #found = new Map<string, TimedFinding>();
   readonly #unmatched = new Map<string, TimedFinding>();
+  readonly #failedRuns: FailedRun[] = [];
   readonly #notes: string[] = [];
   #runs = 0;
   #validRuns = 0;
@@ -74,6 +86,7 @@ class MeasuredSearch {
     const problem = await this.#explore(store).catch((error: Error) => this.#problemAfter(error));
     return {
       ...this.#effort(),
+      failedRuns: this.#failedRuns,
       found: Object.fromEntries(this.#found),
       unmatched: [...this.#unmatched.values()],
       notes: this.#notes.map((note) => (request.store ? note : note.replace(` --store ${store}`, ''))),
@@ -82,7 +95,7 @@ class MeasuredSearch {
   }
 
   get #hasFoundAll(): boolean {
-    return this.#found.size === wanted.length;
+    return wanted.length > 0 && this.#found.size === wanted.length;
   }
 
   #effort(): Effort {
@@ -141,6 +154,10 @@ class MeasuredSearch {
     }
     if (options.keepGoing === true && hasHalfOpenConnection) return;
     const bug = bugOf(symptoms ?? { [wanted[0]!]: {} }, sighting);
+    const { spec, strategy, situation, violation } = sighting;
+    const symptom = bug ?? [checker, kind, violation.effect].filter(Boolean).join(' ');
+    const ingredients = spec === undefined ? [] : ingredientsOf(spec);
+    this.#failedRuns.push({ ...finding, symptom, strategy, situation, nodes: spec?.nodes, ingredients });
     if (bug === undefined) getOrInsert(this.#unmatched, `${checker} ${kind}`, () => finding);
     else if (wanted.includes(bug)) getOrInsert(this.#found, bug, () => finding);
     if (this.#hasFoundAll && (shrinkS === 0 || keepGoing)) this.#stop.abort();

@@ -24,6 +24,8 @@ export interface Sighting {
   readonly violation: Violation;
   /** Absent if the search has ended with an error. */
   readonly spec?: TestSpec;
+  readonly strategy?: string;
+  readonly situation?: string;
 }
 
 /** Splits a schedule into words instead of parsing it, because it may be in the syntax of another build. */
@@ -59,4 +61,17 @@ export function bugOf(symptoms: Symptoms, { violation, spec }: Sighting): string
   const matches = (symptom: Symptom): boolean =>
     matchesViolation(symptom, violation) && (spec ? matchesRun(symptom, spec) : symptom.reason !== undefined);
   return Object.entries(symptoms).find(([, symptom]) => matches(symptom))?.[0];
+}
+
+/** Returns the kinds of fault in a run's schedule, and whether it has nemeses, episodes, or a fault that waits for an I/O site. */
+export function ingredientsOf(spec: TestSpec): readonly string[] {
+  const faults = faultTextsOf(spec).flatMap((entry) => {
+    const [, verb = ''] = /^at \S+ s (\S+)/.exec(entry) ?? [];
+    return [
+      entry.includes(' in "code ') ? 'code-stall' : verb,
+      ...(entry.includes(' on io:') ? [`${verb} on io`] : []),
+    ];
+  });
+  const kinds = [...(spec.nemesis.length > 0 ? ['nemeses'] : []), ...(spec.schedule?.episodes ? ['episodes'] : [])];
+  return [...new Set([...kinds, ...spec.nemesis, ...faults])].sort();
 }

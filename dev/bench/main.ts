@@ -4,6 +4,7 @@ import { benchCheckpoints } from './checkpoints.ts';
 import { benchClusterSpeed } from './cluster-speed.ts';
 import { benchCommands } from './commands.ts';
 import { benchClusters, benchClusterTruth } from './generated-clusters/measure.ts';
+import { benchMechanisms } from './mechanisms.ts';
 import { benchPrograms } from './programs.ts';
 import { benchRaceScaling } from './race-scaling.ts';
 import { benchRaces, benchRaceTruth } from './race-services/measure.ts';
@@ -21,6 +22,7 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   'cluster-speed': benchClusterSpeed,
   clusters: benchClusters,
   'cluster-truth': benchClusterTruth,
+  mechanisms: benchMechanisms,
   viewer: benchViewer,
   races: benchRaces,
   'race-scaling': benchRaceScaling,

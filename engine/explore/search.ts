@@ -222,9 +222,10 @@ export class Search {
   }
 
   #noteFinding(finding: Finding): void {
-    const { spec, violation } = finding;
+    const { spec, violation, situation, strategy } = finding;
     this.foundAfterMs.set(finding, this.#elapsedMs);
-    this.#session.emit({ type: 'found', finding: { spec, violation } });
+    const origin = { ...(situation && { situation }), ...(strategy && { strategy }) };
+    this.#session.emit({ type: 'found', finding: { spec, violation, ...origin } });
     if (!this.#announced.some((each) => symptomOf(each) === symptomOf(finding))) this.#announce(finding);
     if (this.#options.keepGoing) return;
     const { afterFinding } = this.#policy;

@@ -54,6 +54,8 @@ export interface Job {
   readonly recordsInputs?: boolean;
   /** The name of the situation that the run's schedule leads to. The findings get it too. */
   readonly situation?: string;
+  /** The name of the strategy that has chosen the run. The findings get it too. */
+  readonly strategy?: string;
   /** Set if the run may take minutes, so that the end of the search may cancel it. */
   readonly isHeavy?: boolean;
   /** Set if no program has lines to cover. Measuring them would slow down the simulator itself. */
@@ -75,6 +77,8 @@ export interface Finding {
   readonly violation: Violation;
   /** The situation into which the search had put the cluster, if any. */
   readonly situation?: string;
+  /** The strategy that had chosen the run, if any. */
+  readonly strategy?: string;
   /** When the invariant broke, if that is the violation. */
   readonly brokenAtNs?: number;
   /** The cost of the run. Without it, shrinking does not give the run a boot seed. */
@@ -193,7 +197,7 @@ const extensionsMax = 3;
  * quick runs.
  */
 export async function runJob(job: Job, perform: Perform, registry: Registry): Promise<JobReport> {
-  const { spec, runs, before, wanted, coveredPackages, situation, controlledOp } = job;
+  const { spec, runs, before, wanted, coveredPackages, situation, strategy, controlledOp } = job;
   if (controlledOp !== undefined) return reportOfControl(await runControl(spec, controlledOp, perform));
   const tally = new Tally();
   const isShort = spec.nemesis.includes('any-order') && wanted === undefined;
@@ -298,7 +302,11 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     ...(executables.length > 0 && { executables }),
     ...(suspect && { suspect }),
     ...(sightings.length > 0 && { sightings }),
-    findings: [...findings.values()].map((finding) => ({ ...finding, ...(situation && { situation }) })),
+    findings: [...findings.values()].map((finding) => ({
+      ...finding,
+      ...(situation && { situation }),
+      ...(strategy && { strategy }),
+    })),
   };
 }
 
