@@ -1,8 +1,9 @@
 /**
  * The loop of `explore`: the scheduler picks a strategy, that proposes a run, and the corpus learns from the result.
  *
- * It proceeds in rounds. Each round depends only on the seed and on the results of earlier rounds, never on which worker finished
- * first. In the simulator, the same seed and number of rounds therefore give the same findings with any number of workers.
+ * It proceeds in rounds. Each is planned from the results of the rounds that are a fixed distance behind it, so that workers have jobs
+ * while the slowest run of a round ends. The distance depends only on the round's number, and never on which worker finished first. In the
+ * simulator, the same seed and number of rounds therefore give the same findings with any number of workers.
  */
 
 import type { ClusterObservations } from '../harness/recording/cluster-behaviour.ts';
@@ -39,6 +40,7 @@ import { SelfChecks } from './self-checks/self-checks.ts';
 import type { RealSpace } from './space/real-settings.ts';
 import type { SearchSpace } from './space/settings.ts';
 import { usableAimsOf } from './space/site-aims.ts';
+import type { CrashPointCoverage } from './strategies/crash-points/crash-points.ts';
 import { Mutator } from './strategies/mutator.ts';
 import type { Portfolio } from './strategies/portfolio.ts';
 import { ProgramPortfolio, programContextOf } from './strategies/programs.ts';
@@ -66,6 +68,22 @@ function reseeded(
   return ['test' in space ? space : { ...space, base: { ...space.base, seed: next } }, next];
 }
 
+/** A short search gains more from each result than from further workers, so the distance grows with the search. */
+const distance = { roundsPerStep: 3, max: 8 };
+
+/** Returns how many of the rounds directly before a round may be unfinished when it is planned. Rounds count from 0. */
+export const unfinishedRoundsBefore = (round: number): number =>
+  Math.min(distance.max, Math.floor(round / distance.roundsPerStep));
+
+/** Jobs that were planned together. */
+interface Plan {
+  /** Only rounds may overlap. */
+  readonly kind: 'repetitions' | 'self-checks' | 'opening' | 'round';
+  /** In the order of its jobs. Empty unless strategies have proposed them. */
+  readonly turns: readonly Turn[];
+  readonly endsRound: boolean;
+}
+
 export class Exploration {
   /** The first inconclusive run of each kind and checker. */
   readonly inconclusiveRuns: InconclusiveRun[] = [];
@@ -86,9 +104,9 @@ export class Exploration {
   readonly #coveragePoints: Set<string>;
   readonly #gaps = new GapTally<SearchGap>();
   readonly #lines = new CoveredLines();
-  readonly #planned = { jobs: 0, runs: 0, isolatedRuns: 0, jobsOfRound: 0 };
-  /** The turns of the latest plan, in the order of its jobs. */
-  #turns: readonly Turn[] = [];
+  readonly #planned = { rounds: 0, jobs: 0, runs: 0, isolatedRuns: 0, jobsOfRound: 0 };
+  /** The plans whose reports have not been recorded, the oldest first. */
+  readonly #unfinished: Plan[] = [];
   #progress: Progress;
 
   /**
@@ -148,13 +166,33 @@ export class Exploration {
     };
   }
 
+  /** The number of rounds that have been planned in full. */
+  get plannedRounds(): number {
+    return this.#planned.rounds;
+  }
+
+  /** Whether the next plan is due. The caller must make it before it records any further reports. */
+  get isPlanDue(): boolean {
+    const unfinished = this.#unfinished;
+    return (
+      unfinished.every(({ kind }) => kind === 'round') &&
+      unfinished.length <= unfinishedRoundsBefore(this.plannedRounds)
+    );
+  }
+
   /** Returns the next jobs: an earlier search's failed runs, a single run that must precede all others, self-checks, or else the rest of a round. */
   plan(): readonly Job[] {
-    if (this.repetitions.areDue) return this.repetitions.jobs;
+    if (this.repetitions.areDue) {
+      this.#unfinished.push({ kind: 'repetitions', turns: [], endsRound: false });
+      return this.repetitions.jobs;
+    }
     const planned = this.#planned;
     const opening = this.#portfolio.opening?.(planned.jobs);
-    const checks = opening === undefined ? this.selfChecks.plan() : [];
-    if (checks.length > 0) return checks;
+    const checks = opening === undefined && this.#unfinished.length === 0 ? this.selfChecks.plan() : [];
+    if (checks.length > 0) {
+      this.#unfinished.push({ kind: 'self-checks', turns: [], endsRound: false });
+      return checks;
+    }
     const count = opening === undefined ? this.#jobsPerRound - planned.jobsOfRound : 1;
     const runs = Array.from({ length: count }, () => {
       const turn = opening ? this.#scheduler.grant(opening.strategy, opening.candidate) : this.#scheduler.next();
@@ -162,8 +200,10 @@ export class Exploration {
     });
     if (opening === undefined)
       for (const turn of this.#scheduler.dueIsolatedTurns()) runs.push({ turn, job: this.#jobOf(turn) });
-    planned.jobsOfRound = opening === undefined || opening.isRound ? 0 : planned.jobsOfRound + 1;
-    this.#turns = runs.map(({ turn }) => turn);
+    const endsRound = opening === undefined || opening.isRound === true;
+    planned.jobsOfRound = endsRound ? 0 : planned.jobsOfRound + 1;
+    if (endsRound) planned.rounds++;
+    this.#unfinished.push({ kind: opening ? 'opening' : 'round', turns: runs.map(({ turn }) => turn), endsRound });
     return runs.map(({ job }) => job);
   }
 
@@ -186,19 +226,20 @@ export class Exploration {
     return this.#programs?.context.starts.plan(job, candidate.skipsSites) ?? job;
   }
 
-  /** Records the reports of the latest plan's jobs, in their order. A round with a missing report is incomplete. */
+  /** Records the reports of the oldest unfinished plan, in the order of its jobs. A round with a missing report is incomplete. */
   recordRound(jobs: readonly Job[], reports: readonly (JobReport | undefined)[]): void {
-    this.#progress = this.progressWith(jobs, reports);
-    if (this.repetitions.areDue) {
+    const { kind, turns, endsRound } = this.#unfinished.shift()!;
+    this.#progress = addReports(this.progress, jobs, reports, endsRound);
+    if (kind === 'repetitions') {
       this.#recordRepetitions(jobs, reports);
       return;
     }
-    if (this.selfChecks.areInFlight) {
+    if (kind === 'self-checks') {
       this.#recordSelfChecks(jobs, reports);
       return;
     }
     for (const [index, report] of reports.entries()) {
-      if (report !== undefined) this.#record(this.#turns[index]!, jobs[index]!, report);
+      if (report !== undefined) this.#record(turns[index]!, jobs[index]!, report);
     }
     this.#corpus.endRound();
   }
@@ -307,6 +348,11 @@ export class Exploration {
     return this.#programs?.situations.coverage ?? [];
   }
 
+  /** Empty unless the nodes are simulated servers. */
+  get crashPoints(): readonly CrashPointCoverage[] {
+    return this.#programs?.crashPoints.coverage ?? [];
+  }
+
   get untriedSituations(): readonly UntriedSituation[] {
     const planned = this.situations.map(({ situation }) => situation);
     return this.#programs === undefined ? [] : untriedSituationsOf(this.#programs.context.space, planned);
@@ -319,11 +365,5 @@ export class Exploration {
 
   get progress(): Progress {
     return withBothNames({ ...this.#progress, coverageFeatures: this.#corpus.ownFeatureCount });
-  }
-
-  /** Returns the progress including the reports that the latest plan has produced so far. */
-  progressWith(jobs: readonly Job[], reports: readonly (JobReport | undefined)[]): Progress {
-    const endsRound = this.#planned.jobsOfRound === 0 && !this.repetitions.areDue && !this.selfChecks.areInFlight;
-    return addReports(this.progress, jobs, reports, endsRound);
   }
 }

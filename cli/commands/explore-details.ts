@@ -2,6 +2,7 @@
 
 import { join, relative, sep } from 'node:path';
 import type { ExploreFinding, ExploreResults } from '../../engine/explore/explore-results.ts';
+import { describeContext, describeTriedPoints } from '../../engine/explore/report/crash-points-text.ts';
 import { headlineOf, selfChecksOf } from '../../engine/explore/report/search-claims.ts';
 import type { GivenOptions } from '../../engine/options/table.ts';
 import { type InconclusiveRun, runErrorChecker } from '../../explore/runs/job.ts';
@@ -32,6 +33,7 @@ export function describeDetails(
     describeCodeCoverage(results.unreachedCode),
     describeUnusedPackages(results, options.cover),
     describeSites(results),
+    describeCrashPoints(results),
   ];
   const coverage = [
     describeFunctionCoverage(results.functionCoverage),
@@ -162,6 +164,14 @@ function describeSites({ sites }: ExploreResults): string {
   const rows = missed.slice(0, filesListedMax).map(({ site }) => `  ${displayText(site)}\n`);
   const limit = sites.length < sitesMax ? '' : ` There may be more, because a run records at most ${sitesMax}.`;
   return `${total}${limit}${missed.length === 0 ? '' : ' Sites without a fault include (--json has all):'}\n${rows.join('')}`;
+}
+
+function describeCrashPoints({ crashPoints }: ExploreResults): string {
+  if (crashPoints === undefined) return '';
+  const untried = crashPoints.filter(({ isTried }) => !isTried).slice(0, filesListedMax);
+  const rows = untried.map((point) => `  ${displayText(`${point.site}, ${describeContext(point)}`)}\n`);
+  const heading = untried.length === 0 ? '' : ' The others include (--json has all):';
+  return `The runs had ${describeTriedPoints(crashPoints)}.${heading}\n${rows.join('')}`;
 }
 
 /** One example of each kind of inconclusive run. An error of the test is preferred, and then a failed recovery, which may hide lost data. */

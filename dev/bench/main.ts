@@ -12,6 +12,7 @@ import { benchRaceSpeed } from './race-speed.ts';
 import { benchScaling } from './scaling.ts';
 import { benchThroughput } from './throughput.ts';
 import { benchViewer } from './viewer.ts';
+import { benchWorkers } from './workers.ts';
 
 const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   commands: benchCommands,
@@ -23,6 +24,7 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   clusters: benchClusters,
   'cluster-truth': benchClusterTruth,
   mechanisms: benchMechanisms,
+  workers: benchWorkers,
   viewer: benchViewer,
   races: benchRaces,
   'race-scaling': benchRaceScaling,

@@ -10,6 +10,7 @@ import type { Violation } from '../../explore/runs/violation.ts';
 import type { StrategySummary } from '../../explore/scheduler/strategy.ts';
 import type { Formation } from '../../explore/self-checks/formation.ts';
 import type { SelfCheckCode } from '../../explore/self-checks/self-check.ts';
+import type { CrashPointCoverage } from '../../explore/strategies/crash-points/crash-points.ts';
 import type { SituationCoverage } from '../../explore/strategies/situations/situation-runs.ts';
 import type { UntriedSituation } from '../../explore/strategies/situations/untried.ts';
 import type { ClusterObservations } from '../../harness/recording/cluster-behaviour.ts';
@@ -33,6 +34,8 @@ export interface ExploreFinding extends ShrinkResults {
   readonly violation: Violation;
   /** The situation in which it was found, such as `election`. Absent if it was found in another run. */
   readonly situation?: string;
+  /** The strategy that had chosen its run, such as `crash-points`. Absent for a self-check, or a run of an earlier search. */
+  readonly strategy?: string;
   /** Seconds since the search began. */
   readonly foundAfterS: number;
   /** The command for the run in which the violation was found. */
@@ -82,7 +85,7 @@ export interface ExploreResults {
   readonly progress: Progress;
   /** The part that each strategy had in it, or why it had none. */
   readonly strategies?: readonly StrategySummary[];
-  /** Present with `--continue`. `unreached`, `sites`, `situations`, and `observations` then include the earlier searches. */
+  /** Present with `--continue`. `unreached`, `sites`, `crashPoints`, `situations`, and `observations` then include the earlier searches. */
   readonly corpus?: CorpusSummary;
   /** The target's coverage points that no run reached. */
   readonly unreached: readonly string[];
@@ -92,6 +95,8 @@ export interface ExploreResults {
   readonly functionCoverage?: FunctionCoverage;
   /** The I/O sites of simulated programs, and the faults that were injected at each. Absent if there is none. */
   readonly sites?: readonly SiteCoverage[];
+  /** The file operations of simulated servers in each of their contexts, and the crashes at each. Absent if there is none. */
+  readonly crashPoints?: readonly CrashPointCoverage[];
   /** The situations that the search has planned for a simulated replicated system. Absent if there is none. */
   readonly situations?: readonly SituationCoverage[];
   /** The other situations, each with the changes that would enable it. Absent if there is none. */
@@ -137,8 +142,17 @@ export function resultsOf(
   { spec, options, test, registry }: PreparedTest<'explore'>,
   signal: AbortSignal,
 ): ExploreResults {
-  const { progress, unreached, unreachedCode, sites, situations, untriedSituations, observations, runsMin } =
-    exploration;
+  const {
+    progress,
+    unreached,
+    unreachedCode,
+    sites,
+    crashPoints,
+    situations,
+    untriedSituations,
+    observations,
+    runsMin,
+  } = exploration;
   const withCommand = <Run extends { readonly spec: TestSpec }>({ spec, ...run }: Run) => ({
     ...run,
     reproduce: storedCommandOf(spec, options),
@@ -191,6 +205,7 @@ export function resultsOf(
     unreached,
     ...(unreachedCode.length === 0 ? {} : { unreachedCode }),
     ...(sites.length === 0 ? {} : { sites }),
+    ...(crashPoints.length > 0 && { crashPoints }),
     ...(situations.length === 0 ? {} : { situations }),
     ...(untriedSituations.length > 0 && { untriedSituations }),
     ...(observations && { observations }),

@@ -83,6 +83,7 @@ export class FindingReporter {
     return {
       violation: withOutputMasked(repeated.checker === 'determinism' ? repeated : found.violation),
       ...(found.situation && { situation: found.situation }),
+      ...(found.strategy && { strategy: found.strategy }),
       foundAfterS: Number(((this.#search.foundAfterMs.get(found) ?? 0) / 1000).toFixed(1)),
       reproduce: storedCommandOf(found.spec, this.#options, this.#session),
       shrunk: stored.outcome?.results ?? null,

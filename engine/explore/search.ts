@@ -1,9 +1,11 @@
 /** Runs the rounds of an exploration on workers until it finds a violation or runs out of time. */
 
+import { getOrInsert } from '../../checkers/group-by.ts';
 import { type FailedRun, isDeterministic } from '../../explore/continuation/failed-runs.ts';
 import { symptomOf } from '../../explore/corpus/causes.ts';
 import type { Exploration } from '../../explore/exploration.ts';
 import type { Finding, Job, JobReport } from '../../explore/runs/job.ts';
+import { addReports } from '../../explore/runs/progress.ts';
 import { failedJob } from '../../explore/runs/real-job.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { WorkerEnded } from '../../harness/diagnostics/failures.ts';
@@ -17,6 +19,7 @@ import { restartAfter } from '../simulator/restarts.ts';
 import { AbortedRuns } from './aborted-runs.ts';
 import { StallDetector } from './hang-detector.ts';
 import { storedCommandOf } from './shrink-finding.ts';
+import { Slots } from './slots.ts';
 import { StaleReads } from './stale-reads.ts';
 
 /** A job is abandoned if it computes this much longer than the time that it simulates. */
@@ -50,10 +53,11 @@ export interface SearchPolicy {
 
 interface Round {
   readonly jobs: readonly Job[];
-  readonly reports: readonly (JobReport | undefined)[];
+  /** A job's report is undefined if the job has not ended, or did not start or finish in time. */
+  readonly reports: (JobReport | undefined)[];
+  /** Resolves when none of its jobs is running or waiting. */
+  readonly ended: Promise<readonly PromiseSettledResult<void>[]>;
 }
-
-const noRound: Round = { jobs: [], reports: [] };
 
 /** If no run has begun at all, the target is misconfigured, and more runs would not help. */
 function throwIfNoneStarted({ progress, inconclusiveRuns, findings }: Exploration): void {
@@ -90,7 +94,9 @@ export class Search {
     (job) => this.#runJob(job),
     (finding) => this.#noteStaleRead(finding),
   );
-  #inFlight: Round = noRound;
+  /** The rounds that have not been recorded, the oldest first. */
+  readonly #inFlight: Round[] = [];
+  readonly #slots: Slots;
 
   constructor(
     exploration: Exploration,
@@ -101,6 +107,7 @@ export class Search {
   ) {
     this.exploration = exploration;
     this.#workers = workers;
+    this.#slots = new Slots(workers.width);
     this.#policy = policy;
     this.#options = options;
     this.#session = session;
@@ -114,26 +121,63 @@ export class Search {
   }
 
   async run(afterRound?: (finished: readonly Job[]) => void): Promise<void> {
-    while (this.#mayStartJob()) {
-      const jobs = this.exploration.plan();
-      const reports = await this.#round(jobs);
-      this.#inFlight = noRound;
-      this.exploration.recordRound(jobs, reports);
-      for (const report of reports) if (report !== undefined) this.aborted.record(report);
-      this.aborted.throwIfAllAborted(!this.#mayStartJob());
-      // A scenario's unexpected error becomes a finding only through other runs.
-      for (const finding of [...this.exploration.findings, ...this.exploration.findingsByCause])
-        if (!this.foundAfterMs.has(finding)) this.#noteFinding(finding);
-      if (this.exploration.progress.rounds > 0 || !this.#mayStartJob()) throwIfNoneStarted(this.exploration);
-      afterRound?.(jobs.filter((_, index) => reports[index] !== undefined));
-      if (this.#options.keepGoing) this.#announceFurtherCauses();
-      const [finding] = this.exploration.findings;
-      if (finding === undefined || this.#options.keepGoing) continue;
-      if (finding.violation.isVisible && !this.exploration.isHardToShrink(finding)) return;
-      // A broken invariant is less informative than a symptom, and random faults than an aimed one, so look a little longer.
-      this.#limits.rounds = Math.min(this.#limits.rounds, 2 * this.exploration.progress.rounds + 2);
-      this.#endSoon();
+    try {
+      for (let round = this.#nextRound(); round !== undefined; round = this.#nextRound()) {
+        const { jobs, reports, ended } = round;
+        for (const end of await ended) if (end.status === 'rejected') throw end.reason;
+        this.#inFlight.shift();
+        this.#record(round);
+        afterRound?.(jobs.filter((_, index) => reports[index] !== undefined));
+        if (this.#options.keepGoing) this.#announceFurtherCauses();
+        else this.#lowerLimitsAfterFinding();
+        if (this.#isDecided) return;
+      }
+    } finally {
+      // The jobs in flight must end before the workers are closed.
+      this.#limits.rounds = 0;
+      await Promise.all(this.#inFlight.splice(0).map(({ ended }) => ended));
+      this.#stallDetector.release();
     }
+  }
+
+  /** Starts the rounds that are due, and returns the oldest. */
+  #nextRound(): Round | undefined {
+    const { exploration } = this;
+    while (this.#mayStartJob() && exploration.isPlanDue && exploration.plannedRounds < this.#limits.rounds)
+      this.#inFlight.push(this.#start(exploration.plan()));
+    return this.#inFlight[0];
+  }
+
+  #record({ jobs, reports }: Round): void {
+    const { exploration } = this;
+    exploration.recordRound(jobs, reports);
+    for (const report of reports) if (report !== undefined) this.aborted.record(report);
+    const isLast = !this.#mayStartJob() && this.#inFlight.length === 0;
+    this.aborted.throwIfAllAborted(isLast);
+    for (const report of reports) if (report !== undefined) this.#noteReport(report);
+    // A scenario's unexpected error becomes a finding only through other runs.
+    for (const finding of [...exploration.findings, ...exploration.findingsByCause])
+      if (!this.foundAfterMs.has(finding)) this.#noteFinding(finding);
+    if (exploration.progress.rounds > 0 || isLast) throwIfNoneStarted(exploration);
+  }
+
+  #lowerLimitsAfterFinding(): void {
+    const { exploration } = this;
+    const [finding] = exploration.findings;
+    if (finding === undefined) return;
+    // A broken invariant is less informative than a symptom, and random faults than an aimed one, so look a little longer.
+    const isGoodEnough = finding.violation.isVisible && !exploration.isHardToShrink(finding);
+    this.#limits.rounds = Math.min(this.#limits.rounds, isGoodEnough ? 0 : 2 * exploration.progress.rounds + 2);
+    this.#endSoon();
+  }
+
+  /** How far the later rounds have come depends on the workers, so they do not count in a search that ends with a whole round. */
+  get #endsWithRound(): boolean {
+    return this.#policy.afterFinding === 'finish-round' && !this.#options.keepGoing;
+  }
+
+  get #isDecided(): boolean {
+    return this.#endsWithRound && this.exploration.progress.rounds >= this.#limits.rounds;
   }
 
   /** A stale read that needs no fault. It is not among the findings of the exploration. */
@@ -160,31 +204,34 @@ export class Search {
     if (Number.isFinite(this.#limits.ms)) this.#limits.ms = Math.min(this.#limits.ms, 2 * this.#elapsedMs + 5000);
   }
 
-  /** Runs one round. A job's report is undefined if the job did not start or finish in time. */
-  async #round(jobs: readonly Job[]): Promise<readonly (JobReport | undefined)[]> {
+  #start(jobs: readonly Job[]): Round {
     const reports: (JobReport | undefined)[] = jobs.map(() => undefined);
-    this.#inFlight = { jobs, reports };
-    const marginMs = jobs.some(({ isHeavy }) => isHeavy) ? stuckHeavyMs : stuckMs;
-    const timeoutMs = jobs.reduce((longest, { spec }) => Math.max(longest, spec.timeLimitMs), 0) + marginMs;
-    let next = 0;
-    const work = async (): Promise<void> => {
-      while (next < jobs.length && this.#mayStartJob()) {
-        if (this.#workers.ready !== undefined) await this.#workers.ready();
-        if (next >= jobs.length || !this.#mayStartJob()) return;
-        const i = next++;
-        // A queued job may just be waiting for a worker.
-        if (this.#options.queue === undefined) this.#stallDetector.expectWithin(timeoutMs);
-        const job = jobs[i] as Job;
-        reports[i] = await (this.#policy.weakerGuarantee ? this.#staleReads.run(job) : this.#runJob(job));
-        for (const finding of reports[i]?.findings ?? []) this.#noteFinding(finding);
-        for (const sighting of reports[i]?.sightings ?? []) this.foundAfterMs.set(sighting, this.#elapsedMs);
-      }
+    const perform = async (job: Job, index: number): Promise<void> => {
+      // This also lets the caller list the round before its first job starts.
+      await (this.#mayStartJob() && this.#workers.ready?.());
+      if (!this.#mayStartJob()) return;
+      // A queued job may just be waiting for a worker.
+      if (this.#options.queue === undefined) this.#stallDetector.expectWithin(this.#timeoutMs());
+      const report = await (this.#policy.weakerGuarantee ? this.#staleReads.run(job) : this.#runJob(job));
+      reports[index] = report;
+      const isCertainToCount = !this.#endsWithRound || this.#inFlight[0]?.jobs === jobs;
+      if (report !== undefined && isCertainToCount) this.#noteReport(report);
     };
-    // An error cancels the other jobs, which must end before the workers are closed.
-    const settled = await Promise.allSettled(Array.from({ length: this.#workers.width }, work));
-    this.#stallDetector.release();
-    for (const end of settled) if (end.status === 'rejected') throw end.reason;
-    return reports;
+    const ended = Promise.allSettled(jobs.map((job, index) => this.#slots.use(() => perform(job, index))));
+    return { jobs, reports, ended };
+  }
+
+  /** Returns the time that the slowest of the unfinished jobs may take. */
+  #timeoutMs(): number {
+    const jobs = this.#inFlight.flatMap(({ jobs, reports }) => jobs.filter((_, index) => reports[index] === undefined));
+    const marginMs = jobs.some(({ isHeavy }) => isHeavy) ? stuckHeavyMs : stuckMs;
+    return jobs.reduce((longest, { spec }) => Math.max(longest, spec.timeLimitMs), 0) + marginMs;
+  }
+
+  /** A report may be noted twice. */
+  #noteReport({ findings, sightings = [] }: JobReport): void {
+    for (const finding of findings) if (!this.foundAfterMs.has(finding)) this.#noteFinding(finding);
+    for (const sighting of sightings) getOrInsert(this.foundAfterMs, sighting, () => this.#elapsedMs);
   }
 
   async #runJob(planned: Job): Promise<JobReport | undefined> {
@@ -254,13 +301,15 @@ export class Search {
 
   snapshot(): SearchSnapshot {
     const { exploration } = this;
-    const progress = exploration.progressWith(this.#inFlight.jobs, this.#inFlight.reports);
+    const progress = this.#inFlight.reduce(
+      (sum, { jobs, reports }) => addReports(sum, jobs, reports, false),
+      exploration.progress,
+    );
     const elapsedMs = this.#elapsedMs;
     return {
       ...progress,
-      rounds: exploration.progress.rounds,
       elapsedMs,
-      done: Math.max(elapsedMs / this.#limits.ms, exploration.progress.rounds / this.#limits.rounds),
+      done: Math.min(1, Math.max(elapsedMs / this.#limits.ms, progress.rounds / Math.max(1, this.#limits.rounds))),
       unreached: exploration.unreached,
       findings: exploration.findings.map(({ violation }) => `${violation.checker}: ${violation.reason}`),
     };

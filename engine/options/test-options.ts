@@ -2,7 +2,13 @@
 
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { orList } from '../../harness/diagnostics/did-you-mean.ts';
-import { balancePolicies, type OptionField, specOptions, specOptionTypes } from '../../harness/options/spec-options.ts';
+import {
+  balancePolicies,
+  type OptionField,
+  specOptions,
+  specOptionTypes,
+  workloadsWithReadShare,
+} from '../../harness/options/spec-options.ts';
 import * as types from '../../harness/options/value-types.ts';
 import { pauseBetweenRoundsMs } from '../../harness/parts/recovery-phases.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
@@ -195,7 +201,7 @@ const rows = {
     help: 'the percentage of ops that are reads of registers, or dequeues (default: 50)',
     commands: ['test', 'explore'],
     isExplored: true,
-    misuse: needsWorkload('registers and queues', ['register', 'key-value', 'durable', 'queue', 'work-queue']),
+    misuse: needsWorkload('registers and queues', workloadsWithReadShare),
   },
   delivery: {
     flags: '--delivery <guarantee>',
@@ -479,6 +485,13 @@ const rows = {
     group: 'Clients',
     help: 'at each of these times, such as 5,12.5, let free clients start an op every millisecond for 20 ms',
     commands: ['test', 'explore'],
+    misuse: ({ isScenario }) => isScenario && 'does not apply to a scenario, which makes its own load',
+  },
+  loadUntilMs: {
+    flags: '--load-until <s>',
+    group: 'Clients',
+    help: 'end the load at this time, while the faults go on, so that no later write repairs their damage',
+    commands: ['test'],
     misuse: ({ isScenario }) => isScenario && 'does not apply to a scenario, which makes its own load',
   },
   balance: {

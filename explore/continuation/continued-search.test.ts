@@ -6,6 +6,7 @@ import { Tally } from '../runs/job.ts';
 import { FairQueue } from '../scheduler/fair-queue.ts';
 import { spaceOf } from '../space/settings.ts';
 import { entriesOf } from '../space/site-schedules.ts';
+import { reportWithFiles } from '../strategies/testing/file-operations.ts';
 import { Repetitions } from './failed-runs.ts';
 import { fromTable, toTable } from './object-table.ts';
 
@@ -35,8 +36,10 @@ function reportOf(job) {
     const name = `rename /${letter}`;
     return { name, kind: 'step', count: 1, visits, faults: aimedSitesOf(job).includes(name) ? ['kill'] : [] };
   });
-  const injected = entries.flatMap((entry) => [entry, entry]);
-  return { ...plain, coverageFeatures: [job.spec.nemesis.join()], ...(job.recordsSites && { sites, injected }) };
+  const files = reportWithFiles(job.spec, (crashed) =>
+    crashed.length > 0 ? [] : [{ site: 'rename /a' }, { site: 'rename /b' }],
+  );
+  return { ...plain, coverageFeatures: [job.spec.nemesis.join()], ...(job.recordsSites && { sites, ...files }) };
 }
 
 /** Makes a number of jobs, which may end within a round. */
@@ -104,6 +107,15 @@ test('short searches go through the situations of a long one, and add up their c
   expect(searches.at(-1).exploration.situations.reduce((sum, { crashedSites }) => sum + crashedSites, 0)).toBe(
     new Set(crashes).size,
   );
+});
+
+test('short searches go on with the crash points that earlier ones have not tried', () => {
+  const searches = chain({ ...cluster, sizes: [1], without: ['episodes'] }, 8, 8, 8, 8, 8);
+  const tried = searches.map(({ exploration }) => exploration.crashPoints.filter(({ isTried }) => isTried).length);
+  const crashes = searches.flatMap(({ jobs }) => jobs.filter(({ strategy }) => strategy === 'crash-points'));
+  expect(tried).toEqual(tried.toSorted((a, b) => a - b));
+  expect(tried.at(-1)).toBeGreaterThan(tried[0]);
+  expect(new Set(crashes.map(({ spec }) => JSON.stringify(spec))).size).toBe(crashes.length);
 });
 
 test('a failed run comes first until it passes, which shows that the program has changed', () => {

@@ -83,11 +83,17 @@ export class Corpus {
   readonly #ownFeatures = new Set<string>();
   #featuresBeforeRound = 0;
   #isStalled = false;
+  #hasFileOperations = false;
   #jobs = 0;
 
   /** The number of jobs that have been added. */
   get jobs(): number {
     return this.#jobs;
+  }
+
+  /** Whether a run of this search has changed or synced a file. */
+  get hasFileOperations(): boolean {
+    return this.#hasFileOperations;
   }
 
   get ownFeatureCount(): number {
@@ -109,6 +115,7 @@ export class Corpus {
     if (this.settings.length > settingsMax) this.settings.shift();
     if (opNames.length > (this.opNames.get(spec.workload)?.length ?? 0)) this.opNames.set(spec.workload, opNames);
     this.#jobs++;
+    this.#hasFileOperations ||= Boolean(report.fileOperations?.length);
     this.inconclusive.add(spec, report.runs, report.unknown);
     this.#addSites(report);
     this.catalog.add(spec, report);

@@ -5,6 +5,7 @@ import type { StatsVerdict } from '../../checkers/properties/stats.ts';
 import { isNodeFailure, ProgramNotStarted } from '../../harness/diagnostics/failures.ts';
 import type { ClusterBehaviour } from '../../harness/recording/cluster-behaviour.ts';
 import type { PlaceCensus } from '../../harness/recording/code-places.ts';
+import type { FileOperation } from '../../harness/recording/file-operations.ts';
 import type { IoSite } from '../../harness/recording/io-sites.ts';
 import { type Activity, addActivity } from '../../harness/results/activity.ts';
 import type { RunCost } from '../../harness/results/boot-plan.ts';
@@ -140,6 +141,7 @@ export interface JobReport extends Counts, Partial<FaultLog>, Pick<Progress, 'fa
   readonly lines: LineCoverage;
   readonly executables?: readonly ExecutableReport[];
   readonly sites?: readonly IoSite[];
+  readonly fileOperations?: readonly FileOperation[] | undefined;
   readonly census?: PlaceCensus;
   readonly inputs?: readonly RunInput[];
   readonly behaviour?: ClusterBehaviour;
@@ -207,9 +209,11 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
   const checkInterval = spec.simulator === undefined ? determinismCheckInterval : repeatOneIn;
   const collectsCoverage = spec.simulator !== undefined && wanted === undefined;
   let sites: readonly IoSite[] | undefined;
+  let fileOperations: readonly FileOperation[] | undefined;
   let behaviour: ClusterBehaviour | undefined;
   let recoveryMs: number | undefined;
-  const visited = (all: readonly IoSite[], observed?: ClusterBehaviour): void => {
+  const visited = (all: readonly IoSite[], observed?: ClusterBehaviour, files?: readonly FileOperation[]): void => {
+    fileOperations = files;
     sites = all;
     behaviour = observed;
   };
@@ -293,7 +297,7 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
   return {
     runs: done,
     ...sums,
-    ...(sites && { sites, ...faultLog, opNames: tally.opNames }),
+    ...(sites && { sites, fileOperations, ...faultLog, opNames: tally.opNames }),
     ...(behaviour && { behaviour, recoveryMs }),
     ...(serviceDelay && { serviceDelayMs: serviceDelay.ms(sums.unknown > 0), latencyMs: serviceDelay.latencyMs }),
     ...(takeover && { takeover: takeover.result }),

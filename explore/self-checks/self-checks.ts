@@ -26,11 +26,6 @@ export class SelfChecks {
     return [this.formation ?? [], this.control ?? []].flat();
   }
 
-  /** Whether the latest plan has jobs whose reports are still to be recorded. */
-  get areInFlight(): boolean {
-    return this.#planned.length > 0;
-  }
-
   /** Returns nothing once all checks are complete. */
   plan(): readonly Job[] {
     this.#planned = this.#all.filter(({ job }) => job !== undefined);

@@ -77,8 +77,9 @@ export class ScheduleRecorder implements Journal {
     // The node was stopped within a step, which no time can express. The entry must already wait when that step begins.
     const { at, fault } = this.#faults.pop() as TimedFault;
     // A site is reached earlier once other ops are removed, so its entry keeps its whole lead.
-    const waitsFrom = this.#atSites.findLast((each) => each.trigger === trigger && each.at <= at)?.at;
-    this.#faults.push({ at: Math.max(this.#faults.at(-1)?.at ?? 0, waitsFrom ?? at - triggerLeadNs), fault, trigger });
+    const own = this.#atSites.findLast((each) => each.trigger === trigger && each.at <= at);
+    const dueNs = Math.max(this.#faults.at(-1)?.at ?? 0, own?.at ?? at - triggerLeadNs);
+    this.#faults.push({ at: dueNs, fault, trigger, skip: own?.skip });
   }
 
   /**

@@ -9,3 +9,9 @@ export function sizeNear(wanted: number, { base, fixed, sizes = [wanted] }: Sear
 
 export const replicaIdsOf = ({ base, replicas = [] }: SearchSpace, size: number): readonly string[] =>
   base.roles === undefined ? nodeIdsOf({ ...base, nodes: size }) : replicas;
+
+/** Whether a member of the cluster can also run alone. */
+export function runsAlone(space: SearchSpace): boolean {
+  const isSupported = space.sizes?.includes(1) ?? Boolean(space.operations?.length);
+  return isSupported && sizeNear(1, space) === 1 && sizeNear(3, space) > 1;
+}

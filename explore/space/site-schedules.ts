@@ -20,7 +20,7 @@ const recurrenceMsMin = 500;
 export const burstsOf = (spec: TestSpec): readonly number[] => specOptions(spec).burstAt ?? [];
 
 export const withBursts = (spec: TestSpec, timesMs: readonly number[]): TestSpec =>
-  withOptions(spec, { burstAt: [...burstsOf(spec), ...timesMs].map((ms) => ms / 1000).join(',') });
+  withOptions(spec, { burstAt: [...burstsOf(spec), ...timesMs].map((ms) => ms / 1000).join(',') || undefined });
 
 export const isCold = (spec: TestSpec): boolean => specOptions(spec).coldStart === true;
 

@@ -7,6 +7,7 @@ import type { Strategy } from '../scheduler/strategy.ts';
 import type { SearchSpace } from '../space/settings.ts';
 import { AimedRuns, type AimingState } from './aiming/aimed-runs.ts';
 import type { ProgramContext } from './context.ts';
+import { CrashPoints, type CrashPointsState } from './crash-points/crash-points.ts';
 import { episodeStrategies } from './episodes/episode-runs.ts';
 import type { Mutator } from './mutator.ts';
 import type { Opening, Portfolio } from './portfolio.ts';
@@ -25,6 +26,7 @@ export const programContextOf = (space: SearchSpace, corpus: Corpus, random: Ran
 export interface ProgramStrategiesState {
   readonly aiming: AimingState;
   readonly situations: SituationsState;
+  readonly crashPoints: CrashPointsState;
 }
 
 export class ProgramPortfolio implements Portfolio {
@@ -33,6 +35,7 @@ export class ProgramPortfolio implements Portfolio {
   readonly strategies: readonly Strategy[];
   readonly context: ProgramContext;
   readonly situations: SituationRuns;
+  readonly crashPoints: CrashPoints;
   readonly #aiming: AimedRuns;
   readonly #firstPreset: Strategy;
 
@@ -41,17 +44,19 @@ export class ProgramPortfolio implements Portfolio {
     this.context = context;
     this.#aiming = new AimedRuns(context);
     this.#firstPreset = presets[0]!;
-    this.situations = new SituationRuns(context, this.#aiming.rareWork);
-    this.strategies = [this.#aiming, this.situations, ...presets, ...episodeStrategies(context)];
+    this.crashPoints = new CrashPoints(context);
+    this.situations = new SituationRuns(context, this.crashPoints);
+    this.strategies = [this.#aiming, this.situations, this.crashPoints, ...presets, ...episodeStrategies(context)];
   }
 
   save(): ProgramStrategiesState {
-    return { aiming: this.#aiming.save(), situations: this.situations.save() };
+    return { aiming: this.#aiming.save(), situations: this.situations.save(), crashPoints: this.crashPoints.save() };
   }
 
-  restore({ aiming, situations }: ProgramStrategiesState): void {
+  restore({ aiming, situations, crashPoints }: ProgramStrategiesState): void {
     this.#aiming.restore(aiming);
     this.situations.restore(situations);
+    this.crashPoints.restore(crashPoints);
   }
 
   /** The first run reveals the I/O sites. If it shows that checkpoints pay, the first run from one takes its place. */

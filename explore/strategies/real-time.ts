@@ -28,7 +28,7 @@ export function realTimePortfolio(space: RealSpace, corpus: Corpus, random: Rand
   };
   const strategy = { name: 'presets', weight: 1, propose };
   return {
-    strategies: [strategy, ...['aiming', 'situations', 'episodes', 'walks'].map(onlySimulated)],
+    strategies: [strategy, ...['aiming', 'situations', 'crash-points', 'episodes', 'walks'].map(onlySimulated)],
     jobsPerRound: realTimeRotation.length,
     runsMin: realTimeRotation.length,
     // A target that cannot start is then reported at once.

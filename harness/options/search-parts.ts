@@ -2,6 +2,7 @@
 export const searchParts = [
   'aiming',
   'situations',
+  'crash-points',
   'episodes',
   'walks',
   'code-stalls',

@@ -60,6 +60,7 @@ export const specOptionTypes = {
   paranoid: types.flag,
   client: types.text,
   burstAt: types.times,
+  loadUntilMs: types.duration(86_400),
   balance: types.oneOf(balancePolicies),
   latencyMs: { ...types.numberBetween('milliseconds', 0, 60_000), name: 'milliseconds' },
   latencyDist: types.oneOf(['constant', 'uniform', 'exponential']),
@@ -95,6 +96,9 @@ export const specOptionTypes = {
   logNetSend: types.flag,
   logNetRecv: types.flag,
 } satisfies Readonly<Record<string, types.ValueType<unknown>>>;
+
+/** The workloads that have the option `reads`. */
+export const workloadsWithReadShare: readonly string[] = ['register', 'key-value', 'durable', 'queue', 'work-queue'];
 
 type Types = typeof specOptionTypes;
 export type OptionField = keyof Types;

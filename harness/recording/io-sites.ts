@@ -1,6 +1,7 @@
 /** I/O sites: the distinct requests and file operations of programs, without their data. */
 import { groupBy } from '../../checkers/group-by.ts';
 import { nsPerMs, nsPerS } from '../../history/time-units.ts';
+import type { NodeStage } from './file-operations.ts';
 import { matchesSite, type SiteNames } from './site-names.ts';
 
 /**
@@ -58,6 +59,9 @@ export interface ObservedVisit extends Omit<SiteVisit, 'previousNs' | 'isResumpt
   readonly fault?: string;
   /** Set if a fault here would equal one at the next step. */
   readonly isRedundant?: boolean;
+  /** Present for a file operation. */
+  readonly stage?: NodeStage;
+  readonly isFailure?: boolean;
 }
 
 export const sitesMax = 2000;
@@ -83,7 +87,7 @@ export function sitesOf(observed: readonly ObservedVisit[]): readonly IoSite[] {
     const visits = separate
       .filter((each) => first.has(each) || resumptions.has(each) || each.afterLog !== undefined)
       .map((each): SiteVisit => {
-        const { names, kind, fault, isRedundant, ...visit } = each;
+        const { names, kind, fault, isRedundant, stage, isFailure, ...visit } = each;
         return { ...visit, previousNs: previousNsOf(all, positions.get(each)!), isResumption: resumptions.has(each) };
       });
     const faults = ofSite.flatMap(({ fault }) => fault ?? []);

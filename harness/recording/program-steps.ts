@@ -23,6 +23,8 @@ export interface ProgramStep {
   readonly lockWaitNs?: number;
   /** The user's own text, which is not escaped. */
   readonly text: string;
+  /** Other texts of a file operation, such as the one with the program's own paths. Triggers match these too. */
+  readonly spellings?: readonly string[] | undefined;
   /** An HTTP request's text with its compressed or chunked body decoded. Stored schedules depend on `text`. */
   readonly decodedText?: string | undefined;
   /** The exact content of a request. It must not be shown or stored. */

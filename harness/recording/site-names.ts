@@ -30,7 +30,8 @@ const numberedIdentifier = /^[a-z_]+\d{1,3}[a-z_]*$/i;
 const withoutLiteral = (word: string): string => (/^'|\d/.test(word) ? '*' : word);
 const onOneLine = (text: string): string => text.replace(/[\s\p{C}]+/gu, ' ');
 
-export function siteNamesOf({ text }: Pick<ProgramStep, 'text'>): SiteNames {
+export function siteNamesOf({ text, spellings }: Pick<ProgramStep, 'text' | 'spellings'>): SiteNames {
+  if (spellings?.length) return [...siteNamesOf({ text }), ...spellings.flatMap((each) => siteNamesOf({ text: each }))];
   const [, called, sent] = script.exec(text) ?? [];
   const digest = called ?? sent;
   if (digest !== undefined) return [`lua ${digest.toLowerCase()}`, shortNameOf(text)];

@@ -5,6 +5,7 @@ import type { ReplicaDigest } from '../../checkers/properties/convergence.ts';
 import type { NodeNotReady } from '../diagnostics/failures.ts';
 import type { ClusterBehaviour } from '../recording/cluster-behaviour.ts';
 import type { PlaceCensus } from '../recording/code-places.ts';
+import type { FileOperation } from '../recording/file-operations.ts';
 import type { IoSite } from '../recording/io-sites.ts';
 import type { RecordedMessages } from '../recording/message-log.ts';
 import type { ProgramStep } from '../recording/program-steps.ts';
@@ -204,6 +205,8 @@ export interface Execution {
   readonly messages?: RecordedMessages;
   /** @internal */
   readonly sites?: readonly IoSite[];
+  /** @internal */
+  readonly fileOperations?: readonly FileOperation[];
   /** @internal */
   readonly census?: PlaceCensus;
   /** @internal */

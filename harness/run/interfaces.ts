@@ -7,6 +7,7 @@ import type { ClusterView } from '../generators/generator.ts';
 import type { Test } from '../parts/test.ts';
 import type { ClusterBehaviour } from '../recording/cluster-behaviour.ts';
 import type { PlaceCensus } from '../recording/code-places.ts';
+import type { FileOperation } from '../recording/file-operations.ts';
 import type { IoSite } from '../recording/io-sites.ts';
 import type { ProgramStep } from '../recording/program-steps.ts';
 import type { Trace } from '../recording/trace.ts';
@@ -94,11 +95,13 @@ export interface Journal {
     | { readonly request: FunctionRequest; reached(executables: readonly ExecutableReport[]): void }
     | undefined;
   /**
-   * If present, simulated programs report their I/O sites, and replicas also their behaviour.
+   * If present, simulated programs report their I/O sites and file operations, and replicas also their behaviour.
    *
    * @internal
    */
-  readonly visited?: ((sites: readonly IoSite[], behaviour?: ClusterBehaviour) => void) | undefined;
+  readonly visited?:
+    | ((sites: readonly IoSite[], behaviour?: ClusterBehaviour, files?: readonly FileOperation[]) => void)
+    | undefined;
   /** If present, simulated servers report the places that they reach in their native code. @internal */
   readonly census?: ((census: PlaceCensus) => void) | undefined;
   /** Called at the end of a simulated run of native programs. @internal */

@@ -52,10 +52,12 @@ function episodeLoadOf(
 }
 
 function loadOf(spec: TestSpec, { generator }: WorkloadParts): Generator {
-  const { burstAt = [] } = specOptions(spec);
+  const { burstAt = [], loadUntilMs } = specOptions(spec);
   const atRate =
     spec.rate === 0 ? gen.sleep(spec.timeLimitMs) : gen.staggerWithBursts(1000 / spec.rate, burstAt, generator);
-  const generated = hasTurns(spec) ? gen.inTurn(generator) : atRate;
+  const steady = hasTurns(spec) ? gen.inTurn(generator) : atRate;
+  const generated =
+    loadUntilMs === undefined ? steady : gen.sequence(gen.timeLimit(loadUntilMs, steady), gen.sleep(spec.timeLimitMs));
   const added = addedOps(spec);
   return added === undefined ? generated : gen.anyInOrder(added, generated);
 }

@@ -123,7 +123,7 @@ export async function runTest(
     const { messages, transcript, programSteps, sites, inputs, census } = rawExecution;
     if (census !== undefined) journal.census?.(census);
     if (inputs !== undefined) journal.inputs?.(inputs);
-    if (sites !== undefined) journal.visited?.(sites, rawExecution.behaviour);
+    if (sites !== undefined) journal.visited?.(sites, rawExecution.behaviour, rawExecution.fileOperations);
     if (programSteps !== undefined) journal.programSteps?.(programSteps);
     if (transcript !== undefined) journal.transcribed?.(transcript);
     for (const warning of rawExecution.databaseWarnings ?? []) broadcast('warning', warning);

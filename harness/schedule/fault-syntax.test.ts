@@ -103,6 +103,8 @@ test.each([
   'delay-connection all>n1 100 % by 300 ms gap 50 ms seed 1',
   'stall n1 n2 for 20 ms skip 3 in "rename /the a, 10s to /\\"b\\" on log:c"',
   'stall triggered for 20 ms in "*" on log:"elected" on time',
+  'kill n1 skip 2 on io:fsync /data',
+  'stall n1 for 20 ms skip 3 in "fsync" skip 1 on io:rename',
   'fail-call n1 with EPIPE skip 1 in "send to n2"',
   'fail-call leader in "fdatas"',
   'stop n1 wait 500 ms',

@@ -26,6 +26,8 @@ export interface TimedFault {
   readonly fault: Fault;
   /** The trigger to wait for from `at` on. The selector `triggered` is the node that reaches it. */
   readonly trigger?: string;
+  /** The number of visits of its I/O site that pass first. */
+  readonly skip?: number | undefined;
 }
 
 export class ScheduleSyntaxError extends Error {
@@ -188,7 +190,10 @@ export function readTimedFault(
 ): TimedFault {
   const names = new NodeNames(nodeIds, roles, aliases);
   const [entry, trigger] = splitAtTrigger(text, names);
-  const words = new WordReader(entry, names);
+  const skipClause = trigger === undefined ? null : /\sskip\s+(\d+)\s*$/.exec(entry);
+  if (skipClause !== null && !trigger!.startsWith('io:'))
+    throw new ScheduleSyntaxError(skipClause.index + 1, 'skip needs a trigger that begins with io:');
+  const words = new WordReader(entry.slice(0, skipClause?.index), names);
   words.skip('at');
   const first = words.peekWord();
   const timeMs = readAmount(words, 'ms', 'a time, such as 10 s');
@@ -197,7 +202,12 @@ export function readTimedFault(
   }
   const fault = readFault(words, names);
   words.end();
-  return { at: Math.round(timeMs * 1e6), fault, ...(trigger !== undefined && { trigger: trigger.trim() }) };
+  return {
+    at: Math.round(timeMs * 1e6),
+    fault,
+    ...(trigger !== undefined && { trigger: trigger.trim() }),
+    ...(skipClause !== null && { skip: Number(skipClause[1]) }),
+  };
 }
 
 function readFault(words: WordReader, names: NodeNames): Fault {
@@ -412,8 +422,9 @@ function partitionOf(cut: readonly Link[], nodeIds: readonly string[]): Fault {
 // Formatting.
 
 /** Formats a fault so that `readTimedFault` returns an equivalent one. */
-export function writeTimedFault({ at, fault, trigger }: TimedFault, nodeIds: readonly string[]): string {
-  return `at ${secondsOf(at)} s ${writeFault(fault, nodeIds)}${trigger === undefined ? '' : ` on ${trigger}`}`;
+export function writeTimedFault({ at, fault, trigger, skip }: TimedFault, nodeIds: readonly string[]): string {
+  const waiting = trigger === undefined ? '' : `${skip ? ` skip ${skip}` : ''} on ${trigger}`;
+  return `at ${secondsOf(at)} s ${writeFault(fault, nodeIds)}${waiting}`;
 }
 
 /**

@@ -3,7 +3,7 @@
 import type { RequestedNemesis } from '../../checkers/properties/faults.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { ignoringEvents, nothing } from '../generators/combinators.ts';
-import type { Generator } from '../generators/generator.ts';
+import type { Context, Generator } from '../generators/generator.ts';
 import { askAgainAt, faultDraft, inversesOf, undoAll } from '../generators/undo-all.ts';
 import { outlastsTimeLimit } from '../scenarios/scenario.ts';
 import { armsFailpoint, beginsFault, durabilityFaults, type FaultName } from '../spec/fault.ts';
@@ -12,6 +12,7 @@ import { episodeFaultsOf } from './episodes/episode-syntax.ts';
 import { resolveSelectors } from './fault-selectors.ts';
 import { readEntries, readTimedFault, ScheduleSyntaxError, type TimedFault } from './fault-syntax.ts';
 import { readTimedOp } from './op-syntax.ts';
+import { visitsWhileWaiting } from './trigger-visits.ts';
 
 /** The retry interval for a fault whose selector matches no node. */
 const retryNs = 10_000_000;
@@ -87,14 +88,21 @@ function countDamaged(timed: readonly TimedFault[], nodeIds: readonly string[]):
   return selectors.every((selector) => selector === 'leader') ? named.length + selectors.length : nodeIds.length;
 }
 
+function isTriggered(entry: TimedFault, context: Context): boolean {
+  const { trigger = '', skip } = entry;
+  if (skip && visitsWhileWaiting(entry, context.view.nodeIds, context) <= skip) return false;
+  return context.view.atTrigger?.triggers.includes(trigger) === true;
+}
+
 /** Emits each fault at its time. If its selector matches no node, or its trigger has not fired, it waits until the next one is due. */
 function timetable(timed: readonly TimedFault[], next: number, endNs: number): Generator {
   const generator = ignoringEvents((context, self) => {
     for (let i = next; i < timed.length; i++) {
-      const { at, fault, trigger } = timed[i] as TimedFault;
+      const entry = timed[i] as TimedFault;
+      const { at, fault, trigger } = entry;
       if (at > context.time) return [askAgainAt(at), self];
       if (!context.free.includes('nemesis')) return ['pending', self];
-      const isWaiting = trigger !== undefined && !context.view.atTrigger?.triggers.includes(trigger);
+      const isWaiting = trigger !== undefined && !isTriggered(entry, context);
       const resolved = isWaiting ? undefined : resolveSelectors(fault, context.view);
       if (resolved !== undefined) return [faultDraft(resolved), timetable(timed, i + 1, endNs)];
       const nextAt = timed[i + 1]?.at ?? endNs;

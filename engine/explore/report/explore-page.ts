@@ -10,6 +10,7 @@ import { addressOfReport, facts, signed, verdictLabel } from '../../../reports/h
 import { observationRowsOf } from '../../../reports/terminal/observations-text.ts';
 import { situationRowsOf } from '../../../reports/terminal/situations-text.ts';
 import type { ExploreFinding, ExploreResults } from '../explore-results.ts';
+import { describeContext, describeCrashes, describeTriedPoints } from './crash-points-text.ts';
 import {
   headlineOf,
   headlineOfFinding,
@@ -81,7 +82,19 @@ function overview(results: ExploreResults): Part {
   ];
 }
 
-function faultsView({ progress, situations, untriedSituations, observations, sites = [] }: ExploreResults): Part {
+/** The points that have not been tried come first. */
+function crashPointsView({ crashPoints = [] }: ExploreResults): Part {
+  const rows = crashPoints
+    .toSorted((a, b) => Number(a.isTried) - Number(b.isTried))
+    .map((point) => [code(point.site), displayText(describeContext(point)), describeCrashes(point.crashes)]);
+  const points = titledTable('Crash points', ['File operation', 'Context', 'Crashes'], rows);
+  return (
+    points && markup`<details><summary>${capitalize(describeTriedPoints(crashPoints))}</summary>${points}</details>`
+  );
+}
+
+function faultsView(results: ExploreResults): Part {
+  const { progress, situations, untriedSituations, observations, sites = [] } = results;
   const faults = Object.entries(progress.faults).sort(([, a], [, b]) => b - a);
   const counts = faults.map(([name, count]) => markup`<li>${displayText(name)} <b>${displayCount(count)}</b></li>`);
   const siteRows = sites
@@ -100,6 +113,7 @@ function faultsView({ progress, situations, untriedSituations, observations, sit
       situationRowsOf(situations, untriedSituations).map(([name, outcome]) => [name, withCode(outcome)]),
     ),
     titledTable('The cluster', ['Property', 'Observation'], observations ? observationRowsOf(observations) : []),
+    crashPointsView(results),
     siteTable &&
       markup`<details><summary>The faults at ${plural(sites.length, 'I/O site')}</summary>${siteTable}</details>`,
   );

@@ -9,6 +9,7 @@ import { capitalize, displayCount, displayList, displayMs, plural } from '../../
 import { listAtMost } from '../../../reports/explain/field-text.ts';
 import { describeEffort, describeFaultKinds } from '../../../reports/terminal/search-progress.ts';
 import type { ExploreFinding, ExploreResults } from '../explore-results.ts';
+import { describeTriedPoints } from './crash-points-text.ts';
 
 /** Something that the verdict does not cover. */
 export interface Limit {
@@ -52,6 +53,7 @@ export function testedBy(results: ExploreResults): readonly (readonly [label: st
     nodes: nodeCounts.join(', '),
     server: progress.versions?.join(' and ') ?? '',
     faults: describeFaultKinds(progress) || 'none',
+    crashes: describeTriedPoints(results.crashPoints),
     reached: reached.join(', '),
   };
   return [...Object.entries(rows).filter(([, text]) => text !== ''), ...selfChecksOf(results)];
@@ -121,7 +123,8 @@ function inconclusiveRunsOf({ progress, doubts }: ExploreResults): readonly Limi
 
 /** Returns what no run has tested, the most important first. */
 export function untestedBy(results: ExploreResults): readonly Limit[] {
-  const { progress, observations, skippedFaults, skippedWorkloads = [], unreached } = results;
+  const { progress, observations, skippedFaults, skippedWorkloads = [], unreached, crashPoints = [] } = results;
+  const untriedPoints = crashPoints.filter(({ isTried }) => !isTried);
   const limitIf = (isTrue: unknown, text: string, remedy?: string): readonly Limit[] =>
     isTrue ? [{ text, remedy }] : [];
   return [
@@ -136,6 +139,13 @@ export function untestedBy(results: ExploreResults): readonly Limit[] {
       'Choose some with --nemesis.',
     ),
     ...limitIf(skippedFaults, sentence(`Faults: ${skippedFaults}`)),
+    ...limitIf(
+      untriedPoints.length > 0,
+      `${plural(untriedPoints.length, 'crash point')}, such as ${untriedPoints[0]?.site}.`,
+      results.corpus === undefined
+        ? 'Search longer with --for, or in several parts with --continue.'
+        : 'The next search with --continue goes on with them.',
+    ),
     ...missedSituationsOf(results),
     ...limitIf(unreached.length > 0, `Unreached coverage points: ${listAtMost(unreached, namesListedMax)}.`),
     ...unreachedCodeOf(results),

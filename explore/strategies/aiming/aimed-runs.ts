@@ -8,9 +8,7 @@ import { siteBudgets } from '../../space/presets.ts';
 import { chooseProgramRun } from '../../space/program-settings.ts';
 import { withoutUnusedOptions } from '../../space/settings.ts';
 import { type ProgramContext, whyTurnedOff } from '../context.ts';
-import type { AimQueue, PendingAim } from './aim-queue.ts';
-import { RareWorkCrashes, type RareWorkState } from './rare-work.ts';
-import { SiteFaults, type SiteFaultsState } from './site-faults.ts';
+import { type PendingSiteRun, SiteFaults, type SiteFaultsState } from './site-faults.ts';
 
 /** The presets weigh 8 together. They find the shallowest bugs, and have the failovers that a system with leaders needs. */
 const weights = { whilePending: 16, earlyOrWithLeaders: 8, afterwards: 3 };
@@ -19,16 +17,15 @@ const earlyJobs = 12;
 /** One run in this many has no faults, even if aimed runs are pending, because other settings may reveal other sites. */
 const recordingInterval = 8;
 
-export interface AimingState extends SiteFaultsState, RareWorkState {
-  readonly queue: QueueState<PendingAim>;
+export interface AimingState extends SiteFaultsState {
+  readonly queue: QueueState<PendingSiteRun>;
   readonly recordings: number;
 }
 
 export class AimedRuns implements Strategy {
   readonly name = 'aiming';
-  readonly rareWork: RareWorkCrashes;
   readonly #context: ProgramContext;
-  readonly #queue: AimQueue = new FairQueue();
+  readonly #queue = new FairQueue<PendingSiteRun>();
   readonly #siteFaults: SiteFaults;
   #proposed = 0;
   #recordings = 0;
@@ -36,7 +33,6 @@ export class AimedRuns implements Strategy {
   constructor(context: ProgramContext) {
     this.#context = context;
     this.#siteFaults = new SiteFaults(context, this.#queue);
-    this.rareWork = new RareWorkCrashes(this.#queue);
   }
 
   get whyUnavailable(): string | undefined {
@@ -61,10 +57,7 @@ export class AimedRuns implements Strategy {
   #takePending(): Candidate | undefined {
     const pending = this.#queue.take();
     if (pending === undefined) return undefined;
-    const candidate =
-      'crash' in pending
-        ? this.rareWork.candidateFor(pending)
-        : this.#siteFaults.candidateFor(this.#context.random, pending);
+    const candidate = this.#siteFaults.candidateFor(this.#context.random, pending);
     return {
       ...candidate,
       onResult: (entry) => {
@@ -77,7 +70,6 @@ export class AimedRuns implements Strategy {
   save(): AimingState {
     return {
       ...this.#siteFaults.save(),
-      ...this.rareWork.save(),
       queue: this.#queue.save(),
       recordings: this.#recordings,
     };
@@ -85,7 +77,6 @@ export class AimedRuns implements Strategy {
 
   restore(state: AimingState): void {
     this.#siteFaults.restore(state);
-    this.rareWork.restore(state);
     this.#queue.restore(state.queue);
     this.#recordings = state.recordings;
   }

@@ -20,7 +20,7 @@ export interface Discovery {
 const faultMs = 1000;
 
 /** A trigger cannot fire until the previous fault is complete, which takes a start at least a millisecond. */
-export const isInjecting = ({ injected = [] }: JobReport, atNs: number): boolean =>
+const isInjecting = ({ injected = [] }: JobReport, atNs: number): boolean =>
   injected.filter(({ at }) => at <= atNs).length % 2 === 1;
 
 /** Drops the episodes that begin after the visit. */

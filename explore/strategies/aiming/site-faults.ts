@@ -17,7 +17,7 @@ import type { Random } from '../../../harness/support/random.ts';
 import { nsPerMs, nsPerS } from '../../../history/time-units.ts';
 import type { Candidate, Entry } from '../../corpus/entry.ts';
 import type { JobReport } from '../../runs/job.ts';
-import type { Priority } from '../../scheduler/fair-queue.ts';
+import type { FairQueue, Priority } from '../../scheduler/fair-queue.ts';
 import type { FaultPeriods } from '../../scheduler/fault-periods.ts';
 import { type SearchSpace, withDiskModel } from '../../space/settings.ts';
 import {
@@ -43,7 +43,6 @@ import {
   withRecurringFault,
 } from '../../space/site-schedules.ts';
 import type { ProgramContext } from '../context.ts';
-import type { AimQueue } from './aim-queue.ts';
 import { discoveriesOf } from './discoveries.ts';
 
 const entriesMax = 6;
@@ -52,8 +51,6 @@ const burstRank = 2;
 
 /** These are added to the rank of a fault. */
 const demotions = {
-  /** The routine sites of a cluster promise less than the rare work of its situations. */
-  inCluster: 1.5,
   /** For a site that only a run with random faults has reached. Repeating that run is costly, and its finding is harder to shrink. */
   discovery: 0.5,
 };
@@ -87,7 +84,7 @@ interface PlannedFault extends AimedAttempt {
   readonly visitsNs: readonly number[];
 }
 
-/** A further fault for an earlier run, or a complete run. */
+/** A further fault for an earlier run, or a complete run. Most never get their turn, so each is built only then. */
 export type PendingSiteRun = Attempt | Omit<Recorded, 'site'>;
 
 export interface SiteFaultsState {
@@ -101,13 +98,13 @@ export class SiteFaults {
   readonly #givenBursts: number;
   readonly #periods: FaultPeriods | undefined;
   readonly #context: ProgramContext;
-  readonly #pending: AimQueue;
+  readonly #pending: FairQueue<PendingSiteRun>;
   /** The sites of the latest runs. */
   readonly #recordings: (readonly Recorded[])[] = [];
   /** The times at which sites resume even without a fault. */
   #usualResumptionsNs = new Map<string, number[]>();
 
-  constructor(context: ProgramContext, pending: AimQueue) {
+  constructor(context: ProgramContext, pending: FairQueue<PendingSiteRun>) {
     const { space, starts } = context;
     this.#context = context;
     this.#pending = pending;
@@ -249,7 +246,7 @@ export class SiteFaults {
   #queue(recorded: Recorded, demotion: number): void {
     const { spec, site } = recorded;
     if (site.kind === 'timer') {
-      this.#addOnce(site.name, recorded, { rank: burstRank, group: 'burst', itemsPerRank: 8 });
+      this.#pending.addOnce(site.name, recorded, { rank: burstRank, group: 'burst', itemsPerRank: 8 });
       return;
     }
     const attempts = this.#attemptsAt(recorded);
@@ -280,7 +277,7 @@ export class SiteFaults {
       if (attempt.aim !== planned.aim) this.#queueAttempt('resumption', attempt, 3);
       else {
         const priority = { rank: site.name === planned.site.name ? -1 : 0, group: 'same fault', itemsPerRank: 8 };
-        this.#addOnce([spec.schedule?.faults, site.name, visit.variant].join(), attempt, priority);
+        this.#pending.addOnce([spec.schedule?.faults, site.name, visit.variant].join(), attempt, priority);
       }
     }
   }
@@ -331,12 +328,7 @@ export class SiteFaults {
     const place = aim.isPerReceiver ? to : [site.name, spec.isScenario && [spec.workload, variant]];
     const { rank, group, itemsPerRank } = priorityOf(attempt);
     const priority = { rank: rank + rankChange, group: `${fault} ${group} ${rankChange}`, itemsPerRank };
-    this.#addOnce([fault, this.#lengthClassOf(attempt), place, feature].join(), attempt, priority);
-  }
-
-  #addOnce(key: string, attempt: Attempt, priority: Priority): void {
-    const rank = priority.rank + (this.#context.space.isReplicated ? demotions.inCluster : 0);
-    this.#pending.addOnce(key, attempt, { ...priority, rank });
+    this.#pending.addOnce([fault, this.#lengthClassOf(attempt), place, feature].join(), attempt, priority);
   }
 
   /** A fault whose length depends on the run or on a timeout is another fault if that length is very different. */

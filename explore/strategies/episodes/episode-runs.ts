@@ -14,7 +14,7 @@ import type { Candidate } from '../../corpus/entry.ts';
 import { phasesMs } from '../../scheduler/cluster-pace.ts';
 import { sizeOfEpisodes } from '../../scheduler/cost-model.ts';
 import type { Strategy } from '../../scheduler/strategy.ts';
-import { replicaIdsOf, sizeNear } from '../../space/cluster-sizes.ts';
+import { replicaIdsOf, runsAlone, sizeNear } from '../../space/cluster-sizes.ts';
 import { whyLoadIsFixed } from '../../space/fixed-load.ts';
 import { preferredSizesOf } from '../../space/program-settings.ts';
 import {
@@ -65,12 +65,6 @@ function chooseKeys(random: Random, spec: TestSpec): OptionValues {
   if (isTransactional(spec.workload)) return { keyCount: 3 };
   const hasUniqueValues = spec.workload === 'register' && specOptions(spec).values === undefined;
   return hasUniqueValues && random.chance(3, 4) ? { keyCount: 1 } : {};
-}
-
-/** Whether a member of the cluster can also run alone. */
-function runsAlone(space: SearchSpace): boolean {
-  const isSupported = space.sizes?.includes(1) ?? Boolean(space.operations?.length);
-  return isSupported && sizeNear(1, space) === 1 && sizeNear(usualSizeOf(space), space) > 1;
 }
 
 const usualSizeOf = (space: SearchSpace): number => preferredSizesOf(space)[0] ?? 3;

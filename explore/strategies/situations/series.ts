@@ -1,12 +1,12 @@
 /** A series of situations shares its cluster, its kind of crash, and its checkpoint. The first series has the likeliest choices. */
 
-import { specOptions } from '../../../harness/options/spec-options.ts';
+import { type OptionValues, specOptions, workloadsWithReadShare } from '../../../harness/options/spec-options.ts';
 import { secondsOf } from '../../../harness/schedule/fault-syntax.ts';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
 import { type Random, randomStream } from '../../../harness/support/random.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
 import { phasesMs } from '../../scheduler/cluster-pace.ts';
-import { replicaIdsOf, sizeNear } from '../../space/cluster-sizes.ts';
+import { replicaIdsOf, runsAlone, sizeNear } from '../../space/cluster-sizes.ts';
 import {
   allowedNemesesOf,
   chooseScheduledSpec,
@@ -23,6 +23,8 @@ import {
   isolationOf,
   loadWithOption,
   longAbsenceOf,
+  longUptime,
+  manyWritesOf,
   overlappingOutagesOf,
   repeatedOperationsOf,
   type Situation,
@@ -49,6 +51,8 @@ export type Adaptation = Pick<Stage, 'phaseMs' | 'hasPrimaries' | 'snapshotLoad'
 interface Choices {
   readonly size: number;
   readonly crash: Stage['crash'];
+  /** XFS keeps less in a power failure than the default does. */
+  readonly hasXfs: boolean;
   readonly phaseMs: number;
   readonly workload: string;
   /** The `name=value` pairs of tuning parameters and other target options. */
@@ -72,15 +76,28 @@ const ranks = {
   step: 0.1,
 };
 
+/** The loads that provoke the rare work of a server. Only the first series has the larger ones, because of their cost. */
+const writeLoads = [
+  { ops: 700, rank: 0 },
+  { ops: 5600, rank: 1 },
+  { ops: 40_000, rank: 8 },
+] as const;
+
+const readPercentAmongWrites = 5;
+
+const mayLosePower = (space: SearchSpace): boolean =>
+  allowedNemesesOf(space).includes('lose-unfsynced') && !space.fixed.has('loseUnfsynced');
+
 const lowestTuningOf = ({ tuningParameters }: SearchSpace): readonly string[] =>
   tuningParameters.map(({ name, min }) => `${name}=${min}`);
 
 function choicesOf(number: number, space: SearchSpace, random: Random): Choices {
-  const { base, fixed, workloads, tuningParameters } = space;
-  const losesPower = allowedNemesesOf(space).includes('lose-unfsynced') && !fixed.has('loseUnfsynced');
+  const { base, workloads, tuningParameters } = space;
+  const losesPower = mayLosePower(space);
   const first: Choices = {
     size: sizeNear(3, space),
     crash: 'kill',
+    hasXfs: losesPower && number % 3 !== 1,
     phaseMs: phasesMs[0],
     // A set shows every lost write, however early it was made.
     workload: workloads.includes('set') ? 'set' : base.workload,
@@ -90,6 +107,7 @@ function choicesOf(number: number, space: SearchSpace, random: Random): Choices 
   const crash = losesPower && number % 2 === 1 ? 'lose-unfsynced' : 'kill';
   if (number === 1) return { ...first, crash, tuning: lowestTuningOf(space) };
   return {
+    ...first,
     size: sizeNear(random.pick([3, 3, 5]), space),
     crash,
     phaseMs: random.pick(phasesMs),
@@ -99,7 +117,7 @@ function choicesOf(number: number, space: SearchSpace, random: Random): Choices 
 }
 
 function specOf(situation: Situation, choices: Choices, space: SearchSpace, random: Random): TestSpec {
-  const { size, crash, phaseMs, workload, tuning } = choices;
+  const { size, hasXfs, phaseMs, workload, tuning } = choices;
   const { steps, lengthMs, burstsMs, rate = (1000 * opsPerPhase) / phaseMs } = situation;
   const fields = {
     nodes: size,
@@ -111,9 +129,15 @@ function specOf(situation: Situation, choices: Choices, space: SearchSpace, rand
     nemesis: [],
   };
   const chosen = chooseScheduledSpec(random, space, { ...fields, workload });
-  const tuned = withChosenOptions(chosen, { targetOption: tuning.join(',') }, space.base);
-  // The disk model changes the timing, so a run needs it even before a power failure is added.
-  const entries = [...(crash === 'kill' ? [] : [[0, 'restore-disks'] as const]), ...steps];
+  const options: OptionValues = {
+    targetOption: tuning.join(','),
+    ...(hasXfs && { diskModel: 'xfs' }),
+    ...(situation.prefersWrites &&
+      workloadsWithReadShare.includes(chosen.workload) && { reads: readPercentAmongWrites }),
+  };
+  const tuned = withChosenOptions(chosen, options, space.base);
+  // The disk model reveals the writes of native programs. It changes the timing, so a run needs it before a power failure is added.
+  const entries = [[0, 'restore-disks'] as const, ...steps];
   const faults = entries.map(([atMs, fault]) => `at ${secondsOf(atMs * nsPerMs)} s ${fault}`);
   const spec = withScheduleOf({ ...tuned, seed: random.below(2 ** 31) }, faults);
   return burstsMs === undefined ? spec : withBursts(spec, burstsMs);
@@ -125,6 +149,7 @@ function stageOf({ size, crash, phaseMs }: Choices, space: SearchSpace, random: 
   return {
     nodes: random.shuffle(replicaIdsOf(space, size)),
     crash,
+    losesPower: mayLosePower(space),
     phaseMs,
     nemeses,
     operations: nemeses.includes('operation') && !fixed.has('operation') ? operations : [],
@@ -165,6 +190,7 @@ class Series {
       name.startsWith('operation ') || firstSituations.includes(name);
     return [
       ...basic.filter(isFirst),
+      ...this.#loads(),
       ...basic.filter((survey) => !isFirst(survey)),
       ...this.#overlaps(),
       ...this.#repeatedOperations(),
@@ -180,7 +206,21 @@ class Series {
     const basic = this.#surveysOf({}, ranks.situation, (stage) =>
       situationsOf({ ...stage, nodes: stage.nodes.slice(0, 2) }),
     );
-    return [...basic, ...this.#repeatedOperations(), ...this.#options(), ...this.#diskErrors()];
+    return [...this.#loads(), ...basic, ...this.#repeatedOperations(), ...this.#options(), ...this.#diskErrors()];
+  }
+
+  /** A single node does the same rare work as a cluster at a fraction of the cost. If it cannot run alone, the catch-ups provoke that work. */
+  #loads(): readonly Survey[] {
+    const space = this.#space;
+    const size = runsAlone(space) ? 1 : this.#defaults.size;
+    if (space.isReplicated && replicaIdsOf(space, size).length >= 3) return [];
+    const needsLargeLoads = this.#number === 0 && space.tuningParameters.length === 0;
+    return [
+      ...(needsLargeLoads ? writeLoads : [writeLoads[0]]).flatMap(({ ops, rank }) =>
+        this.#surveysOf({ size }, rank, () => [manyWritesOf(ops)]),
+      ),
+      ...this.#surveysOf({ size }, ranks.step, () => [longUptime]),
+    ];
   }
 
   #surveysOf(

@@ -2,11 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { createRegistry } from '../../../engine/registry.ts';
 import { defaultSpec } from '../../../harness/spec/spec.ts';
 import { randomStream } from '../../../harness/support/random.ts';
-import { describeSituations } from '../../../reports/terminal/situations-text.ts';
-import { FairQueue } from '../../scheduler/fair-queue.ts';
 import { spaceOf } from '../../space/settings.ts';
 import { entriesOf } from '../../space/site-schedules.ts';
-import { RareWorkCrashes } from '../aiming/rare-work.ts';
+import { CrashPoints } from '../crash-points/crash-points.ts';
 import { complete, contextOf } from '../testing/context.ts';
 import { surveysOfSeries } from './series.ts';
 import { SituationRuns } from './situation-runs.ts';
@@ -32,9 +30,8 @@ function spaceWith({ fixed = [], base: given = {}, ...fields } = {}) {
 }
 
 function strategyOf(space) {
-  const [context, queue] = [contextOf(space), new FairQueue()];
-  const rareWork = new RareWorkCrashes(queue);
-  return { context, queue, rareWork, situations: new SituationRuns(context, rareWork) };
+  const context = contextOf(space);
+  return { context, situations: new SituationRuns(context, new CrashPoints(context)) };
 }
 
 const hasSituations = (space) => strategyOf(space).situations.whyUnavailable === undefined;
@@ -49,6 +46,8 @@ describe('the situations', () => {
       'catch-up that restores the majority',
       'election',
       'catch-up after an isolation',
+      'many writes',
+      'long uptime',
       'catch-up after a crash',
       'recovery of all nodes',
       'crash of the leader after the last write',
@@ -57,17 +56,39 @@ describe('the situations', () => {
       'overlapping outages',
       'repeated operations',
     ]);
-    expect(namesOf(surveysOf(0, { nemeses: ['kill'], sizes: [1] }))).toEqual(['recovery of all nodes']);
+    expect(namesOf(surveysOf(0, { nemeses: ['kill'], sizes: [1] }))).toEqual([
+      'many writes',
+      'long uptime',
+      'recovery of all nodes',
+    ]);
   });
 
-  test('of a server without peers are its operations and its recovery', () => {
+  test('of a server without peers are its loads, its operations, and its recovery', () => {
     const fields = { isReplicated: false, replicas: ['n1'], nemeses: ['kill', 'partition', 'operation'] };
     expect(hasSituations(spaceWith(fields))).toBe(true);
     expect(namesOf(surveysOf(0, fields))).toEqual([
+      'many writes',
+      'long uptime',
       'operation compact',
       'recovery of all nodes',
       'repeated operations',
     ]);
+  });
+
+  test('of a server without operations begin once it has written a file', () => {
+    const { context, situations } = strategyOf(spaceWith({ isReplicated: false, replicas: ['n1'], operations: [] }));
+    expect(situations.whyUnavailable).toContain('writes files');
+    complete(context, { spec: context.space.base }, { fileOperations: [{ site: 'fsync /log' }] });
+    expect(situations.whyUnavailable).toBeUndefined();
+  });
+
+  test('load a single node with ever more writes, unless tuning parameters start its rare work', () => {
+    const loadsWith = (tuningParameters) =>
+      surveysOf(0, { tuningParameters }).flatMap(({ situation, spec }) =>
+        situation.name === 'many writes' ? `${spec.nodes} ${(spec.rate * spec.timeLimitMs) / 1000}` : [],
+      );
+    expect(loadsWith([])).toEqual(['1 700', '1 5600', '1 40000']);
+    expect(loadsWith([{ name: 'log-size', min: 4, default: 1000 }])).toEqual(['1 700']);
   });
 
   test('have power failures and the lowest tuning parameters in the second series', () => {
@@ -81,7 +102,7 @@ describe('the situations', () => {
     const isolations = surveys.filter(isIsolationOfSession);
     expect(isolations).toHaveLength(3);
     for (const { spec } of isolations) {
-      const [isolated, killed] = spec.schedule.faults.map((entry) => entry.match(/n\d/g));
+      const [isolated, killed] = spec.schedule.faults.slice(1).map((entry) => entry.match(/n\d/g));
       expect([...isolated, ...killed].sort()).toEqual(['n1', 'n2', 'n3']);
       expect(spec).toMatchObject({ workload: 'register', options: { 'target-option': 'log-size=4' } });
     }
@@ -106,7 +127,7 @@ describe('the situations', () => {
 
   test('let the likeliest successors of the leader have a short outage', () => {
     const overlaps = surveysOf(0).filter(({ situation }) => situation.name === 'overlapping outages');
-    expect(overlaps.slice(0, 2).map(({ spec }) => spec.schedule.faults.slice(1, 4))).toEqual(
+    expect(overlaps.slice(0, 2).map(({ spec }) => spec.schedule.faults.slice(2, 5))).toEqual(
       ['n5', 'n1'].map((node) => [`at 4 s kill ${node}`, `at 7 s start ${node} wait 0 ms`, 'at 10 s kill leader']),
     );
   });
@@ -115,10 +136,11 @@ describe('the situations', () => {
     const diskErrorsOf = (nemeses) =>
       surveysOf(0, { nemeses }).filter(({ situation }) => situation.name === 'restart after a disk error');
     const surveys = diskErrorsOf(['kill', 'failed-fsync', 'slow-disk']);
-    const subjects = surveys.map(({ spec }) => entriesOf(spec)[0].fault.nodes[0]);
+    const subjects = surveys.map(({ spec }) => entriesOf(spec)[1].fault.nodes[0]);
     expect(new Set(subjects).size).toBe(2);
     expect(surveys[0].spec.options['burst-at']).toBe('0.5');
     expect(surveys[0].spec.schedule.faults.map((entry) => entry.replace(subjects[0], 'N'))).toEqual([
+      'at 0 s restore-disks',
       'at 0.4 s slow-disk N 32 times',
       'at 0.505 s failed-fsync N',
       'at 0.8 s restore-disks',
@@ -132,7 +154,9 @@ describe('the situations', () => {
   test("keep to the user's nemeses, size, and workload", () => {
     const fields = { fixed: ['nemesis', 'nodes', 'workload'], base: { nemesis: ['kill'] } };
     const specs = [0, 1, 2, 3].flatMap((number) => surveysOf(number, fields)).map(({ spec }) => spec);
-    expect(new Set(specs.flatMap(entriesOf).map(({ fault }) => fault.f))).toEqual(new Set(['kill', 'start']));
+    expect(new Set(specs.flatMap(entriesOf).map(({ fault }) => fault.f))).toEqual(
+      new Set(['restore-disks', 'kill', 'start']),
+    );
     expect(new Set(specs.map(({ nodes, workload }) => `${nodes} ${workload}`))).toEqual(new Set(['3 register']));
   });
 
@@ -145,92 +169,6 @@ describe('the situations', () => {
   ])('are left out with %j', (fields) => {
     expect(hasSituations(spaceWith())).toBe(true);
     expect(hasSituations(spaceWith(fields))).toBe(false);
-  });
-});
-
-/** Returns the runs of a search. `sitesOf` names the file operations that follow the last entry of a run. */
-function search(sitesOf, { runs = 40, findings = (_spec) => [], faultNs = 1, logs = [], ...fields } = {}) {
-  const space = spaceWith({ nemeses: ['kill'], sizes: [3], hasPrimaries: false, ...fields });
-  const { context, queue, rareWork, situations } = strategyOf(space);
-  const specs = Array.from({ length: runs }, () => {
-    const candidate = queue.isEmpty ? situations.propose() : rareWork.candidateFor(queue.take());
-    const { spec } = candidate;
-    const entries = entriesOf(spec);
-    const injected = entries.flatMap((entry) => [entry, { ...entry, at: entry.at + faultNs }]);
-    const { at, fault } = entries.at(-1);
-    const visit = { from: fault.nodes[0], atNs: at + 1e8, previousNs: -1 };
-    const afterLogs = logs.map((afterLog, i) => ({ ...visit, atNs: visit.atNs + (i + 1) * 111e6, afterLog }));
-    const crashed = entries.flatMap(({ trigger }) => trigger?.slice('io:'.length) ?? []);
-    const sites = [...new Set([...crashed, ...sitesOf(crashed)])].map((name) => ({
-      ...{ name, kind: 'step', count: 1, visits: [visit, ...afterLogs] },
-      faults: crashed.includes(name) ? ['kill'] : [],
-    }));
-    complete(context, candidate, { sites, injected, findings: findings(spec) });
-    return spec;
-  });
-  const crashes = specs.map(({ schedule }) => schedule.faults).filter((faults) => /on io:/.test(String(faults)));
-  return { crashes, coverage: situations.coverage };
-}
-
-describe('the crashes', () => {
-  test('begin with a rename, and bring back the other majority', () => {
-    const { crashes } = search(() => ['fsync /log', 'rename /epoch.tmp to /epoch']);
-    const [first, second, start, crash, restart] = crashes[0];
-    const [subject, other] = [first, second].map((entry) => entry.split(' ').at(-1));
-    const peer = ['n1', 'n2', 'n3'].find((node) => node !== subject && node !== other);
-    expect([start, crash, restart]).toEqual([
-      `at 6 s start ${subject} wait 0 ms`,
-      `at 6.05 s kill ${subject} ${peer} on io:rename /epoch.tmp to /epoch`,
-      `at 6.4 s start ${subject} ${other} wait 0 ms`,
-    ]);
-  });
-
-  test('come last at the removal of a file that nothing syncs', () => {
-    const { crashes } = search(() => ['unlink /probe', 'unlink /log', 'fsync /log']);
-    const sites = crashes.map((faults) => /on io:([^,]*)/.exec(String(faults))[1]);
-    expect([...new Set(sites)]).toEqual(['unlink /log', 'fsync /log', 'unlink /probe']);
-  });
-
-  test('recur in a recovery that has a new file operation', () => {
-    const { crashes } = search((crashed) => (crashed.length === 0 ? ['rename /a to /b'] : ['unlink /a']));
-    expect(crashes.map(String)).toContainEqual(expect.stringMatching(/on io:rename.*start.*on io:unlink/));
-  });
-
-  test('also follow each new kind of log line, once in a series', () => {
-    const { crashes } = search(() => ['fsync /log'], { logs: ['merging', 'merging', 'merged'], sizes: [1], runs: 12 });
-    const times = crashes.map((faults) =>
-      faults
-        .find((entry) => entry.includes('io:'))
-        .split(' ')[1]
-        .slice(2),
-    );
-    expect([...new Set(times)]).toEqual(expect.arrayContaining(['35', '461', '683']));
-    expect(times).not.toContain('572');
-  });
-
-  test('do not continue a run that has failed', () => {
-    const { crashes, coverage } = search(() => ['rename /a to /b'], { findings: () => [{}] });
-    expect(crashes).toEqual([]);
-    expect(describeSituations(coverage)).toMatch(/recovery of all nodes +reached; a run had a violation\n/);
-  });
-
-  test('are not reported as impossible in a situation that gets none', () => {
-    const summary = describeSituations(search(() => [], { nemeses: ['kill', 'failed-fsync'] }).coverage);
-    expect(summary).toMatch(/restart after a disk error +reached\n/);
-    expect(summary).toMatch(/recovery of all nodes +reached, with no file operation to crash at\n/);
-  });
-
-  test('are not aimed at an operation that comes before the previous fault is complete', () => {
-    expect(search(() => ['rename /a to /b'], { faultNs: 2e8 }).crashes).toEqual([]);
-  });
-
-  test('are counted for the situations that were reached', () => {
-    const { coverage } = search(() => ['rename /a to /b'], { runs: 2 });
-    expect(coverage).toEqual([
-      { situation: 'catch-up that restores the majority', isReached: true, sites: 1, crashedSites: 1 },
-      { situation: 'catch-up after a crash', isReached: false, sites: 0, crashedSites: 0, lacks: 'run' },
-      { situation: 'recovery of all nodes', isReached: false, sites: 0, crashedSites: 0, lacks: 'run' },
-    ]);
   });
 });
 
@@ -298,7 +236,9 @@ describe('a plain target', () => {
           String(each.needs),
         ]),
       );
-    expect([...planned, ...Object.keys(needsWith({}))]).toEqual(expect.arrayContaining(namesOf(surveysOf(1)).slice(1)));
+    expect([...planned, ...Object.keys(needsWith({}))]).toEqual(
+      expect.arrayContaining(namesOf(surveysOf(1, { sizes: [3] })).slice(1)),
+    );
     expect(needsWith({}).election).toContain('`status`');
     expect(needsWith({ clusterFile: '/app/c.yaml' })['overlapping outages']).toBe('`nodes: 5` in c.yaml');
     expect(needsWith({ fixed: ['timeLimitMs'] }, [])['recovery of all nodes']).toBe('no --time-limit');

@@ -1,4 +1,4 @@
-/** Leads the nodes into situations, whose rare work then gets aimed crashes. */
+/** Leads the nodes into situations, whose file operations then become crash points. */
 
 import { getOrInsert, groupBy } from '../../../checkers/group-by.ts';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
@@ -10,14 +10,13 @@ import type { JobReport } from '../../runs/job.ts';
 import { FairQueue } from '../../scheduler/fair-queue.ts';
 import type { Strategy } from '../../scheduler/strategy.ts';
 import { declarationOf } from '../../space/declarations.ts';
-import { whyLoadIsFixed } from '../../space/fixed-load.ts';
-import { allowedNemesesOf } from '../../space/settings.ts';
 import { entriesOf } from '../../space/site-schedules.ts';
-import type { CrashTally, RareWorkCrashes } from '../aiming/rare-work.ts';
-import { type ProgramContext, whyTurnedOff } from '../context.ts';
+import type { ProgramContext } from '../context.ts';
+import type { CrashPoints, CrashTally } from '../crash-points/crash-points.ts';
 import { type Adaptation, type Survey, surveysOfSeries } from './series.ts';
-import { snapshotLoads } from './situations.ts';
+import { type CrashKind, snapshotLoads } from './situations.ts';
 import { hasInstalledSnapshot, writesPerSnapshotOf } from './snapshot-evidence.ts';
+import { whyNoSituations } from './untried.ts';
 
 /** A kind of situation into which `explore` puts a replicated system. */
 export interface SituationCoverage {
@@ -99,7 +98,7 @@ function hasReached(spec: TestSpec, { injected = [], abort }: JobReport): boolea
 export class SituationRuns implements Strategy {
   readonly name = 'situations';
   readonly #context: ProgramContext;
-  readonly #crashes: RareWorkCrashes;
+  readonly #crashes: CrashPoints;
   readonly #random: Random;
   readonly #pending = new FairQueue<Attempt>();
   #tallies = new Map<string, Tally>();
@@ -109,7 +108,7 @@ export class SituationRuns implements Strategy {
   #needsLargerLoad = false;
   #series = 0;
 
-  constructor(context: ProgramContext, crashes: RareWorkCrashes) {
+  constructor(context: ProgramContext, crashes: CrashPoints) {
     this.#context = context;
     this.#crashes = crashes;
     this.#observations = context.corpus.observations;
@@ -124,13 +123,7 @@ export class SituationRuns implements Strategy {
   }
 
   get whyUnavailable(): string | undefined {
-    const { space } = this.#context;
-    const { isReplicated, replicas = [], operations = [] } = space;
-    const reason = whyTurnedOff(space, this.name) ?? whyLoadIsFixed(space);
-    if (reason !== undefined) return reason;
-    if (!allowedNemesesOf(space).includes('kill')) return 'need the nemesis kill';
-    const hasRareWork = isReplicated || (replicas.length > 0 && operations.length > 0);
-    return hasRareWork ? undefined : 'need operations, or replicas that talk to each other';
+    return whyNoSituations(this.#context);
   }
 
   /** The situations in the order in which they were planned. */
@@ -156,13 +149,12 @@ export class SituationRuns implements Strategy {
   }
 
   propose(): Candidate | undefined {
-    const { starts, space } = this.#context;
+    const { starts } = this.#context;
     if (this.#hasLeader) for (const attempt of this.#awaitingLeader.splice(0)) this.#queue(attempt);
     const seriesRank = ranksPerSeries * this.#series;
     if ((this.#pending.nextRank ?? seriesRank) >= seriesRank) {
       // The crashes of a further series would only wait behind those that are known.
-      const crashRank = whyTurnedOff(space, 'aiming') ? undefined : this.#crashes.nextRank;
-      if (this.#series > 1 && (crashRank ?? seriesRank) < seriesRank - ranksPerSeries) return undefined;
+      if (this.#series > 1 && this.#crashes.nextRank < seriesRank) return undefined;
       this.#addSeries();
     }
     const pending = this.#pending.take();
@@ -174,7 +166,7 @@ export class SituationRuns implements Strategy {
       spec: starts.withBootSeed(isPatient ? survey.spec : starts.pace.withFailoverTime(survey.spec), survey.bootSeed),
       situation: survey.situation.name,
       sharesDiscoveries: survey.situation.isWithoutCrashes,
-      isHeavy: survey.stage.snapshotLoad > 0,
+      isHeavy: survey.situation.isHeavy === true,
       onResult: (entry) => {
         this.#pending.finish(pending);
         this.#record(attempt, entry);
@@ -214,8 +206,10 @@ export class SituationRuns implements Strategy {
     if (tally.lacks !== undefined && report.findings.length === 0) this.#retry(attempt);
     // Without a snapshot, cheaper situations have the same file operations.
     if (tally.lacks === 'snapshot' || isWithoutCrashes) return;
-    const work = { situation: name, tally, stage: survey.stage, subject, fromNs: fromMs * nsPerMs };
-    this.#crashes.aimAt({ ...work, series, rank: ranksPerSeries * series + survey.rank }, entry);
+    const { stage } = survey;
+    const kinds: readonly CrashKind[] = stage.losesPower ? ['kill', 'lose-unfsynced'] : ['kill'];
+    const phase = fromMs === 0 ? undefined : { situation: name, fromNs: fromMs * nsPerMs };
+    this.#crashes.add({ situation: name, tally, stage, kinds, subject, phase, series }, entry);
   }
 
   get #hasLeader(): boolean {

@@ -12,7 +12,7 @@ export interface Situation {
   readonly name: string;
   /** Entries of a schedule, each with its time in milliseconds. */
   readonly steps: readonly (readonly [atMs: number, fault: string])[];
-  /** The time at which the rare work begins. */
+  /** The time at which its own work begins, or 0 if it has only a load. */
   readonly fromMs: number;
   readonly lengthMs: number;
   /** The node that does that work, if it is known. */
@@ -21,6 +21,10 @@ export interface Situation {
   readonly burstsMs?: readonly number[];
   /** Default: a few ops in each phase. */
   readonly rate?: number;
+  /** Set if the workload should send few reads. */
+  readonly prefersWrites?: boolean;
+  /** Set if it may take minutes. */
+  readonly isHeavy?: boolean;
   /** Set if no crash is aimed at its file operations. */
   readonly isWithoutCrashes?: boolean;
   /** Set if it must wait until the search has seen a leader. */
@@ -36,6 +40,8 @@ export interface Stage {
   /** In a random order, so that a situation can take its nodes from the front. */
   readonly nodes: readonly string[];
   readonly crash: CrashKind;
+  /** Whether the search may cut the power. */
+  readonly losesPower: boolean;
   /** The length of a phase, which should outlast a failover. */
   readonly phaseMs: number;
   /** The nemeses that the target tolerates. */
@@ -62,6 +68,7 @@ const repetition = { periodsMs: [400, 400, 50], lengthMs: 3000, rate: 100 };
 const diskError = { slowFactor: 32, slowLeadMs: 100, intoBurstMs: 5 };
 
 const opsOfLongAbsence = 200;
+const denseRate = 200;
 
 /**
  * The loads with which the search looks for a snapshot, in turn. About a third of their ops become writes. The longer ones also outlast the
@@ -200,6 +207,27 @@ export const situationsOf = (stage: Stage): readonly Situation[] => [
   ...changeSituations(stage),
 ];
 
+/** A count of writes or of bytes starts most of a server's rare work. The load is dense, so that writes overlap work in the background. */
+export const manyWritesOf = (ops: number): Situation => ({
+  name: 'many writes',
+  steps: [],
+  fromMs: 0,
+  lengthMs: (1000 * ops) / denseRate,
+  rate: denseRate,
+  prefersWrites: true,
+  isHeavy: ops > 1000,
+});
+
+/** Timers start the rest of it. This outlasts two periods of a minute, with some writes in each second. */
+export const longUptime: Situation = {
+  name: 'long uptime',
+  steps: [],
+  fromMs: 0,
+  lengthMs: 130_000,
+  rate: 2,
+  prefersWrites: true,
+};
+
 /** With low tuning parameters, the other nodes have compacted their logs by the time that the subject returns. */
 export function longAbsenceOf({ nodes, crash, phaseMs }: Stage): readonly Situation[] {
   if (nodes.length < 3) return [];
@@ -232,9 +260,8 @@ export function absenceUntilSnapshotOf(stage: Stage): readonly Situation[] {
     [fromMs, startOf([subject!])],
   ] as const;
   const common = { name: 'catch-up after many writes', steps, fromMs, lengthMs: fromMs + 1.5 * phaseMs };
-  return [
-    { ...common, subject: subject!, rate: (1000 * load.ops) / loadMs, evidence: 'snapshot', restartsPeers: true },
-  ];
+  const rate = (1000 * load.ops) / loadMs;
+  return [{ ...common, subject: subject!, rate, isHeavy: snapshotLoad > 0, evidence: 'snapshot', restartsPeers: true }];
 }
 
 /**

@@ -3,14 +3,25 @@
 import { specOptions } from '../../../harness/options/spec-options.ts';
 import { replicaIdsOf, sizeNear } from '../../space/cluster-sizes.ts';
 import { declarationOf } from '../../space/declarations.ts';
-import { loadFlagsOf } from '../../space/fixed-load.ts';
+import { loadFlagsOf, whyLoadIsFixed } from '../../space/fixed-load.ts';
 import { allowedNemesesOf, type SearchSpace } from '../../space/settings.ts';
+import { type ProgramContext, whyTurnedOff } from '../context.ts';
 
 /** A kind of situation that the search could not try. */
 export interface UntriedSituation {
   readonly situation: string;
   /** The changes to the target or to the command that would enable it. It needs all of them. */
   readonly needs: readonly string[];
+}
+
+/** Returns why a search has no situations at all, as a clause for the summary. */
+export function whyNoSituations({ space, corpus }: ProgramContext): string | undefined {
+  const { isReplicated, replicas = [], operations = [] } = space;
+  const reason = whyTurnedOff(space, 'situations') ?? whyLoadIsFixed(space);
+  if (reason !== undefined) return reason;
+  if (!allowedNemesesOf(space).includes('kill')) return 'need the nemesis kill';
+  const hasRareWork = isReplicated || (replicas.length > 0 && (operations.length > 0 || corpus.hasFileOperations));
+  return hasRareWork ? undefined : 'need a server that writes files, has operations, or talks to its replicas';
 }
 
 /** Returns the unmet needs of each kind of situation, apart from those that all have. */

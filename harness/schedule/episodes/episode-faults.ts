@@ -1,14 +1,10 @@
 /** Decides whether a fault of an episode can fire, and which nodes it hits. */
 
-import { getOrInsert } from '../../../checkers/group-by.ts';
 import type { Context } from '../../generators/generator.ts';
-import { runMemory } from '../../generators/run-memory.ts';
 import { type Fault, faultDescriptors } from '../../spec/fault.ts';
 import { resolveSelectors } from '../fault-selectors.ts';
+import { visitsWhileWaiting } from '../trigger-visits.ts';
 import { type FaultEntry, victim } from './episode-syntax.ts';
-
-/** For each entry that has begun to wait, the number of earlier visits of its site. */
-const earlierVisits = runMemory(() => new Map<FaultEntry, number>());
 
 /** Returns the first node that a fault takes out of the cluster, if any. */
 export function victimOf(fault: Fault): string | undefined {
@@ -42,8 +38,7 @@ export function triggeredFault(entry: FaultEntry, context: Context, victimNode: 
   const fault = resolvedFault(entry.fault, context, victimNode);
   const namesNodes = 'nodes' in entry.fault && !entry.fault.nodes.includes('triggered');
   const nodes = namesNodes && fault !== undefined && 'nodes' in fault ? fault.nodes : view.nodeIds;
-  const allVisits = nodes.reduce((sum, node) => sum + (view.visitsOf?.(trigger, node) ?? 0), 0);
-  const visits = allVisits - getOrInsert(earlierVisits(context), entry, () => allVisits);
+  const visits = visitsWhileWaiting(entry, nodes, context);
   const isAtTrigger = view.atTrigger?.triggers.includes(trigger) && nodes.includes(view.atTrigger.node);
   if (isAtTrigger && (skip === 0 || visits > skip)) return fault;
   if (visits >= skip) view.awaitTrigger?.(trigger);

@@ -45,8 +45,6 @@ export interface BurstEntry {
 }
 
 export interface FaultEntry extends TimedFault {
-  /** The number of visits of its I/O site that pass first. */
-  readonly skip?: number | undefined;
   /** How long it waits for its trigger. Default: until the episode ends. */
   readonly withinMs?: number | undefined;
 }

@@ -16,9 +16,9 @@ export const applyFailpoints = (call: SystemCall, kind: CallKind, program: Nativ
   isSocketCall(kind) ? applyToSocketCall(call, kind, program) : applyToFileCall(call, kind, program);
 
 function applyToFileCall(call: SystemCall, kind: CallKind, program: NativeProgram): Outcome {
-  const { text, paths } = describeFileCall(call, program);
+  const { text, spellings, paths } = describeFileCall(call, program);
   if (!paths.every(isOnDisk) || !program.disk.hasPower) return 'proceed';
-  const injection = program.failpoints?.atFileCall(program, kind, text);
+  const injection = program.failpoints?.atFileCall(program, kind, text, ...spellings);
   if (injection === undefined || 'stallNs' in injection) return injection ?? 'proceed';
   const result = failure(injection.error as ErrorName);
   if (kind !== 'sync') return result;

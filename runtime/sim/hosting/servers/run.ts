@@ -104,6 +104,7 @@ export async function runServers(session: Session, system: ServerDefinition, wor
     const period = new FaultPeriod();
     const record = (op: Op): void => {
       if (test.scenario !== undefined) period.record(op);
+      sites.recorded(op);
       journal.record(op);
     };
     const untilThawed = (node: string) => world.stateOf(frozenNodesOf).untilThawed(node);
@@ -138,6 +139,7 @@ export async function runServers(session: Session, system: ServerDefinition, wor
       ...(images.size > 0 && { images: Object.fromEntries(images) }),
       ...traffic.observed(),
       ...(journal.visited && { sites: sites.sitesBetween(period.startNs, period.endNs ?? Number.POSITIVE_INFINITY) }),
+      ...(journal.visited && { fileOperations: sites.fileOperations }),
       ...(endCensus && { census: endCensus() }),
       ...(journal.visited && watcher && { behaviour: watcher.behaviour }),
       cost: { ...boot.cost, ...(hosting.scenarioActivity?.hasFixedPrepare && { hasFixedPrepare: true }) },

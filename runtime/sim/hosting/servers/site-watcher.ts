@@ -2,6 +2,7 @@
 
 import { controlsOf, type TransactionControl } from '../../../../application/statements/transaction-control.ts';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
+import { type FileOperation, fileOperationsOf, type NodeStage } from '../../../../harness/recording/file-operations.ts';
 import {
   type CallerTimeout,
   type IoSite,
@@ -14,6 +15,8 @@ import { isStackFrame, logKindOf } from '../../../../harness/recording/log-kinds
 import type { ProgramStep } from '../../../../harness/recording/program-steps.ts';
 import { type SiteNames, siteNamesOf } from '../../../../harness/recording/site-names.ts';
 import { maskSecrets } from '../../../../harness/secrets/secrets.ts';
+import { isFaultOp } from '../../../../harness/spec/fault.ts';
+import type { Op } from '../../../../history/op.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { Incarnation } from '../../machine/incarnation.ts';
 import { pendingTimeoutsOf } from '../../nodejs/private/timers.ts';
@@ -72,6 +75,9 @@ export class SiteWatcher {
   readonly #visits: OpenVisit[] = [];
   readonly #requests = new WeakMap<ProgramStep, OpenVisit>();
   readonly #connections = new Map<number | undefined, Connection>();
+  /** For each node that a fault has started, how often, and whether it has yet to serve an op. */
+  readonly #restarts = new Map<string, Pick<NodeStage, 'restarts' | 'isInStart'>>();
+  readonly #counts = { servedOps: 0, faults: 0 };
 
   constructor(options: SiteWatcherOptions) {
     this.#options = options;
@@ -83,6 +89,28 @@ export class SiteWatcher {
     return sitesOf(visits.map((visit) => ({ ...visit, atNs: visit.atNs - fromNs })));
   }
 
+  get fileOperations(): readonly FileOperation[] {
+    return fileOperationsOf(this.#visits);
+  }
+
+  recorded(op: Op): void {
+    if (isFaultOp(op)) {
+      // A fault is recorded when it begins, and again when it is complete.
+      const hasBegun = this.#counts.faults++ % 2 === 0;
+      for (const node of hasBegun && op.value.f === 'start' ? op.value.nodes : [])
+        this.#restarts.set(node, { restarts: (this.#restarts.get(node)?.restarts ?? 0) + 1, isInStart: true });
+    } else if (op.type === 'ok' && op.node !== undefined) {
+      this.#counts.servedOps++;
+      const state = this.#restarts.get(op.node);
+      if (state?.isInStart) this.#restarts.set(op.node, { ...state, isInStart: false });
+    }
+  }
+
+  #stageOf({ machine, world }: Incarnation): NodeStage {
+    const eventNs = world.now - world.historyStartNs;
+    return { eventNs, restarts: 0, isInStart: false, ...this.#restarts.get(machine.id), ...this.#counts };
+  }
+
   stepped(step: ProgramStep, program: Incarnation): void {
     const { kind, from, to, sentNs } = step;
     if (kind === 'log' || kind === 'message' || !this.#isWatched(from, to)) return;
@@ -92,6 +120,8 @@ export class SiteWatcher {
     if (this.#options.standInIds.includes(to ?? '')) visit.isToStandIn = true;
     if (kind === 'file' && this.#options.separatesIncarnations) {
       visit.variant = `${from} ${program.machine.starts}`;
+      visit.stage = this.#stageOf(program);
+      visit.isFailure = step.response !== undefined;
       if (!isOnTemporaryFile(names[0])) visit.afterLog = takeNewLogKind(program);
     }
     if (kind === 'request') this.#requested(step, program, visit);

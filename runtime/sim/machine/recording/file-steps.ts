@@ -1,6 +1,7 @@
 import { type Disk, type DiskObserver, FileError } from '../../../disk/disk.ts';
 import type { OpenStep } from '../../../protocols/conversation.ts';
 import type { Incarnation } from '../incarnation.ts';
+import type { FileCallText } from './file-names.ts';
 import type { StepRecorder } from './step-recorder.ts';
 
 /** The steps since the last power failure that changed a disk. */
@@ -23,22 +24,35 @@ class Changes implements DiskObserver {
   }
 }
 
+interface FileStep extends FileCallText {
+  /** The text of the written bytes. */
+  readonly data?: string | undefined;
+  readonly outcome?: string;
+}
+
 /** Performs a call, and records it unless `describe` returns undefined. */
 export function recordFileStep<Result>(
   recorder: StepRecorder,
   program: Incarnation,
   disk: Disk,
   perform: () => Result,
-  describe: (result: Result | undefined, hasChanged: boolean) => readonly [call: string, result?: string] | undefined,
+  describe: (result: Result | undefined, hasChanged: boolean) => FileStep | undefined,
 ): Result {
   const changes = Changes.of(disk);
   const add = (result: Result | undefined, error?: string): void => {
     const tests = changes.latest.splice(0);
-    const [text, outcome = error] = describe(result, tests.length > 0) ?? [];
-    if (text === undefined) return;
+    const described = describe(result, tests.length > 0);
+    if (described === undefined) return;
+    const { spellings, data, outcome = error } = described;
+    const text = data === undefined ? described.text : `${described.text}: ${data}`;
     const response = outcome === undefined ? undefined : { text: outcome, sentNs: recorder.timeOf(program) };
     changes.recorded.push({
-      step: recorder.add(program, { kind: 'file', text, ...(response && { response }) }),
+      step: recorder.add(program, {
+        kind: 'file',
+        text,
+        ...(spellings.length > 0 && { spellings }),
+        ...(response && { response }),
+      }),
       tests,
     });
   };

@@ -3,7 +3,7 @@ import { constants } from 'node:fs';
 import { kindsOfCall } from '../../../../harness/spec/system-calls.ts';
 import { isOnDisk } from '../../machine/files/simulated-disk.ts';
 import type { Incarnation } from '../../machine/incarnation.ts';
-import { creationNameOf } from './call-steps.ts';
+import { type CallPaths, callTextOf, creationNameOf } from './call-steps.ts';
 
 export class FileFailpoints {
   readonly #program: Incarnation;
@@ -19,19 +19,18 @@ export class FileFailpoints {
   }
 
   /** Returns the call's error, if it fails. */
-  apply(syscall: string, paths: readonly unknown[], flags = 0): string | undefined {
+  apply(syscall: string, paths: CallPaths, flags = 0): string | undefined {
     const program = this.#program;
     const { failpoints, isAlive } = program;
-    if (!failpoints?.isArmed || !isAlive || paths.length === 0 || !paths.map(String).every(isOnDisk)) return undefined;
+    if (!failpoints?.isArmed || !isAlive || paths.given.length === 0 || !paths.resolved().every(isOnDisk))
+      return undefined;
     const [kind] = kindsOfCall(syscall);
     if (kind === undefined || (syscall === 'open' && !(flags & (constants.O_CREAT | constants.O_TRUNC))))
       return undefined;
 
-    const text = `${syscall} ${paths.join(' to ')}`;
-    const injection =
-      syscall === 'open'
-        ? failpoints.atFileCall(program, kind, `${creationNameOf(flags)} ${paths[0]}`, text)
-        : failpoints.atFileCall(program, kind, text);
+    const calls = syscall === 'open' ? [creationNameOf(flags), syscall] : [syscall];
+    const texts = calls.map((call) => callTextOf(call, paths)).flatMap(({ text, spellings }) => [text, ...spellings]);
+    const injection = failpoints.atFileCall(program, kind, texts[0]!, ...texts.slice(1));
     if (injection === undefined || 'error' in injection) return injection?.error;
     if (this.#poolStallNs === undefined) failpoints.block(program, injection.stallNs);
     else this.#poolStallNs += injection.stallNs;

@@ -2,6 +2,7 @@
 import { constants } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { getSystemErrorMap } from 'node:util';
+import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { File, FileError, Folder, type Node, Special } from '../../../disk/disk.ts';
 import type { ByteRange } from '../../../disk/file-content.ts';
 import { refuse } from '../../machine/escapes.ts';
@@ -9,7 +10,7 @@ import { diskPathOf } from '../../machine/files/paths.ts';
 import { attributesOf, isOnDisk } from '../../machine/files/simulated-disk.ts';
 import { recorderOf } from '../../machine/network/traffic.ts';
 import type { Program } from '../programs/program.ts';
-import { type CallDetails, recordFileCall } from './call-steps.ts';
+import { type CallDetails, type CallPaths, recordFileCall } from './call-steps.ts';
 import { FileFailpoints } from './file-failpoints.ts';
 import { diskOf, type MachineDisk, type ResolvedPath } from './machine-disk.ts';
 
@@ -95,8 +96,7 @@ export class SystemCalls {
     details: CallDetails = {},
   ): Result {
     const program = this.#program;
-    const openPath = this.#open.get(details.fd ?? -1)?.path;
-    const shownPaths = openPath ? [openPath] : paths;
+    const shownPaths = this.#pathsOf(syscall, paths, details.fd);
     const performOnDisk = (): Result => {
       const error = details.isSync ? undefined : this.failpoints.apply(syscall, shownPaths, details.flags);
       if (error !== undefined) fail(error);
@@ -110,6 +110,18 @@ export class SystemCalls {
     } catch (error) {
       throw error instanceof FileError ? systemError(error.code, syscall, ...paths) : error;
     }
+  }
+
+  #pathsOf(syscall: string, paths: readonly Path[], fd = -1): CallPaths {
+    const openPath = this.#open.get(fd)?.path;
+    if (openPath) return { given: [openPath], resolved: () => [openPath] };
+    const resolve = (path: Path, index: number): string => {
+      const isContentOfLink = syscall === 'symlink' && index === 0;
+      if (isContentOfLink) return textOf(path);
+      const diskPath = diskPathOf(this.#program.cwd, textOf(path));
+      return orUndefined(() => this.machineDisk.find(diskPath, syscall === 'open').path) ?? diskPath;
+    };
+    return { given: paths, resolved: () => paths.map(resolve) };
   }
 
   existing(path: string, followsLast = true): ResolvedPath & { readonly node: Node } {
@@ -248,8 +260,7 @@ export class SystemCalls {
 
   /** Applies the failpoints before a sync waits for the disk. Returns the error that it must end with. */
   beginSync(fd: number, syscall: string | undefined): string | undefined {
-    const path = this.#open.get(fd)?.path;
-    return this.failpoints.apply(syscall === 'fdatasync' ? syscall : 'fsync', path ? [path] : []);
+    return this.failpoints.apply(syscall === 'fdatasync' ? syscall : 'fsync', this.#pathsOf('fsync', [], fd));
   }
 
   sync(fd: number, syscall = 'fsync', range?: ByteRange, error?: string): void {
