@@ -4,6 +4,7 @@ import { benchCheckpoints } from './checkpoints.ts';
 import { benchClusterSpeed } from './cluster-speed.ts';
 import { benchCommands } from './commands.ts';
 import { benchClusters, benchClusterTruth } from './generated-clusters/measure.ts';
+import { benchStores, benchStoreTruth } from './generated-stores/measure.ts';
 import { benchMechanisms } from './mechanisms.ts';
 import { benchPrograms } from './programs.ts';
 import { benchRaceScaling } from './race-scaling.ts';
@@ -25,6 +26,8 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   'cluster-truth': benchClusterTruth,
   mechanisms: benchMechanisms,
   workers: benchWorkers,
+  stores: benchStores,
+  'store-truth': benchStoreTruth,
   viewer: benchViewer,
   races: benchRaces,
   'race-scaling': benchRaceScaling,

@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { groupBy } from '../../../checkers/group-by.ts';
 import { treeCpuSeconds } from '../cpu-time.ts';
+import { forEachInJobs, hasTraits, wholeNumberOf } from '../generated-sets.ts';
 import type { Design } from './design.ts';
 import { generateDesign, traitsOf } from './generate.ts';
 import { type Grade, gradeSearch, gradesOfBuggy, gradesOfCorrect, meetsGoal } from './grades.ts';
@@ -29,14 +30,10 @@ interface Graded {
 /** Each word selects clusters by a trait, or by any of several with commas between them. */
 function readArguments(args: readonly string[]) {
   const { values, positionals } = parseArgs({ args: [...args], options, allowPositionals: true });
-  function numberOf(name: keyof typeof options): number {
-    const number = Number(values[name]);
-    if (Number.isInteger(number) && number >= 1 && number <= 1e6) return number;
-    throw new RangeError(`--${name} must be a whole number from 1 to 1000000, got ${values[name]}`);
-  }
+  const numberOf = (name: keyof typeof options): number => wholeNumberOf(name, values[name]);
   const [seed, count] = [numberOf('seed'), numberOf('count')];
   const designs = Array.from({ length: count }, (_, index) => generateDesign(seed + index)).filter((design) =>
-    positionals.every((word) => word.split(',').some((trait) => traitsOf(design).includes(trait))),
+    hasTraits(traitsOf(design), positionals),
   );
   if (designs.length === 0) throw new RangeError(`no cluster matches ${positionals.join(' ')}`);
   const [build, store] = [values.build && resolve(values.build), resolve(values.store)];
@@ -53,14 +50,6 @@ function readArguments(args: readonly string[]) {
 }
 
 const describe = (design: Design): string => `seed ${design.seed}: ${traitsOf(design).join(' ')}`;
-
-async function forEachInJobs(designs: readonly Design[], jobs: number, run: (design: Design) => Promise<void>) {
-  const remaining = designs.values();
-  async function work(): Promise<void> {
-    for (const design of remaining) await run(design);
-  }
-  await Promise.all(Array.from({ length: jobs }, work));
-}
 
 export async function benchClusterTruth(args: readonly string[]): Promise<void> {
   const { designs, jobs, store } = readArguments(args);
