@@ -9,7 +9,7 @@ export type Operation =
   `${'create' | 'overwrite' | 'fsync' | 'ftruncate' | 'rename' | 'unlink'} ${FileRole}${'' | '.tmp'}`;
 
 export interface Crash {
-  readonly fault: 'kill' | 'lose-unfsynced' | 'torn-write';
+  readonly fault: 'kill' | 'lose-unfsynced';
   /** Without this, the crash comes between two runs of `maintain`. */
   readonly after?: Operation;
   /** The run of `maintain` since the latest start, the first run that merges, or the restart after the previous crash. */
@@ -26,6 +26,8 @@ export interface Bug {
   readonly settings?: Partial<Settings>;
   /** The name of another bug, whose lines this one has only during a start. */
   readonly atStart?: string;
+  /** Set if a second restart repairs the damage. */
+  readonly isRepairedByRestart?: true;
   /** Set if ext4 hides the bug. */
   readonly diskModel?: 'xfs';
 }
@@ -44,7 +46,7 @@ const table = {
     phase: 'compaction',
     layout: 'journal-table',
     settings: { ...noWorkAtStart, temporaries: 'fixed' },
-    crashes: [kill('fsync TABLE.tmp'), kill('unlink JOURNAL')],
+    crashes: [kill('overwrite TABLE.tmp'), kill('unlink JOURNAL')],
   },
   'segments-removed-before-manifest': {
     phase: 'compaction',
@@ -89,7 +91,12 @@ const table = {
     features: ['copies-journal'],
     crashes: [cutPower('fsync JOURNAL')],
   },
-  'missing-journal-means-new': { phase: 'rotation', layout: 'archives', crashes: [kill('rename JOURNAL')] },
+  'missing-journal-means-new': {
+    phase: 'rotation',
+    layout: 'archives',
+    isRepairedByRestart: true,
+    crashes: [kill('rename JOURNAL')],
+  },
 
   'snapshot-under-final-name': { phase: 'snapshot', layout: 'snapshot-log', crashes: [kill('overwrite SNAPSHOT', 2)] },
   'snapshot-synced-late': { phase: 'snapshot', layout: 'snapshot-log', crashes: [cutPower('unlink SNAPSHOT', 2)] },
@@ -130,6 +137,7 @@ const table = {
     phase: 'recovery',
     layout: 'frozen-journal',
     settings: { inBackground: true },
+    isRepairedByRestart: true,
     crashes: [{ ...kill('rename TABLE.tmp'), stall: 'fsync TABLE.tmp' }],
   },
   'frozen-overwritten': {

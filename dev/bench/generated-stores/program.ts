@@ -28,12 +28,15 @@ export function programOf(design: Design): string {
           .slice(1),
       ),
     )
-    .flatMap((each) => specialize(each, design, each.code.startsWith('def open_store') ? 'always' : design.unsafeWhen));
+    .flatMap((each) => specialize(each, design, hasOneContext(each) ? 'always' : design.unsafeWhen));
   const constants = Object.entries({ ...design.files, MERGE_EVERY: design.mergeEvery })
     .filter(([name]) => textOf(functions).includes(name))
     .map(([name, value]) => `${name} = ${typeof value === 'string' ? `'${value}'` : value}`);
   return printers[design.language](constants, functions);
 }
+
+/** Only `maintain` runs both during a start and while the store serves. */
+const hasOneContext = ({ code }: Statement): boolean => /^def (?:open_)?store\(/.test(code);
 
 const textOf = (statements: readonly Statement[]): string =>
   statements.map(({ code, block }) => `${code}\n${textOf(block)}`).join('');

@@ -1,13 +1,7 @@
-/** Writes the schedule for a series of crashes. A trigger spells its path as the program does. */
+/** Writes the schedule that exposes a store's bug. A trigger spells its path as the program does. */
 
-import { type Crash, cyclesOf, type Operation } from './bugs.ts';
+import { bugs, cyclesOf, type Operation } from './bugs.ts';
 import { type Design, type FileRole, recordBytes } from './design.ts';
-
-export interface ScheduleOptions {
-  readonly crashes: readonly Crash[];
-  readonly seed: number;
-  readonly diskModel: 'ext4' | 'xfs' | 'posix';
-}
 
 const readPercent = 10;
 /** The time that a store needs to start, with a margin. */
@@ -32,7 +26,8 @@ function siteOf(operation: Operation, { language, files, settings }: Design): st
   return `${call === 'create' || call === 'overwrite' ? opening : call} ${prefixes[settings.spelling]}${name}`;
 }
 
-export function scheduleOf(design: Design, { crashes, seed, diskModel }: ScheduleOptions): string {
+export function scheduleOf(design: Design, seed: number): string {
+  const { crashes, isRepairedByRestart, diskModel = 'ext4' } = bugs[design.bug];
   const { writeRate, periodS } = paceOf(design);
   const faults: string[] = [];
   const add = (atS: number, fault: string) => faults.push(`  - at ${atS.toFixed(3)} s ${fault}`);
@@ -52,7 +47,7 @@ export function scheduleOf(design: Design, { crashes, seed, diskModel }: Schedul
     nowS += isInterrupted ? 0.002 : startS / 2;
   }
   // A twin may lack the operation of a trigger, and a run is unknown unless each kind of fault has occurred.
-  for (const fault of new Set(crashes.map((crash) => crash.fault))) {
+  for (const fault of new Set(isRepairedByRestart ? [] : crashes.map((crash) => crash.fault))) {
     add(nowS, `${fault} n1`);
     add(nowS + 0.3, 'start n1');
     nowS += startS;

@@ -4,7 +4,6 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { root } from '../measured.ts';
-import { bugs } from './bugs.ts';
 import { correctTwinOf, type Design } from './design.ts';
 import { writeProject } from './project.ts';
 import { scheduleOf } from './schedule.ts';
@@ -48,10 +47,9 @@ export interface Truth {
 const seedsMax = 6;
 
 export async function establishTruth(design: Design, parent: string): Promise<Truth> {
-  const { crashes, diskModel = 'ext4' } = bugs[design.bug];
   const folder = await writeProject(design, parent);
   for (let seed = 1; ; seed++) {
-    const schedule = scheduleOf(design, { crashes, seed, diskModel });
+    const schedule = scheduleOf(design, seed);
     const withBug = await runSchedule(schedule, folder);
     if (withBug.verdict === 'valid' && seed < seedsMax) continue;
     return { withBug, seed, inTwin: await runSchedule(schedule, await writeProject(correctTwinOf(design), parent)) };
