@@ -290,7 +290,9 @@ export class Exploration {
   get account(): readonly (SearchGap | SelfCheckGap)[] {
     const hasFailedOver = this.observations?.failoverMs !== undefined;
     const isMoot = ({ code }: SelfCheckGap): boolean =>
-      code === 'no-failover' ? hasFailedOver : code === 'no-control' && this.findings.length > 0;
+      ['no-failover', 'formation-inconclusive'].includes(code)
+        ? hasFailedOver
+        : code === 'no-control' && this.findings.length > 0;
     const own = this.selfChecks.gaps.filter((gap) => !isMoot(gap));
     const rankOf = (gap: SearchGap | SelfCheckGap): number =>
       gap.preventsPass ? 0 : gap.caveat ? 1 : isRoutineGap(gap) ? 3 : 2;

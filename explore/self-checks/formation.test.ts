@@ -65,3 +65,13 @@ test.each([
 ])('the fault fits the cluster %j and the space %j', (cluster, changes, expected) => {
   expect(experimentOn(cluster, changes).faults).toEqual(expected);
 });
+
+test('an experiment that ends in an error is a gap', () => {
+  const experiment = new FormationExperiment(
+    () => space,
+    (spec) => spec,
+  );
+  experiment.record(experiment.job, { abort: { reason: 'n2 did not start' } });
+  expect(experiment.job).toBeUndefined();
+  expect(experiment.gaps).toMatchObject([{ code: 'formation-inconclusive', example: 'n2 did not start' }]);
+});

@@ -61,6 +61,7 @@ export class FormationExperiment implements SelfCheck {
   #tooShort = -1;
   #survived: (Pick<Formation, 'takeoverMs' | 'lostNode'> & { readonly wait: number }) | undefined;
   #failed: { readonly spec: TestSpec; readonly lostNode: string } | undefined;
+  #inconclusive: { readonly spec: TestSpec; readonly why: string } | undefined;
 
   /**
    * @param spaceOf Returns the search space with what the runs have shown so far.
@@ -95,7 +96,10 @@ export class FormationExperiment implements SelfCheck {
   record({ spec }: Job, { takeover, abort }: JobReport): void {
     if (takeover !== undefined) this.#next = this.#after(this.#next!, takeover, spec);
     else if (this.#findsLeader && abort === undefined) this.#findsLeader = false;
-    else this.#next = undefined;
+    else {
+      this.#next = undefined;
+      this.#inconclusive = { spec, why: abort?.reason ?? 'Its fault was not injected.' };
+    }
   }
 
   #after(attempt: Attempt, { lostNode, afterMs }: Takeover, spec: TestSpec): Attempt | undefined {
@@ -125,6 +129,11 @@ export class FormationExperiment implements SelfCheck {
   }
 
   get gaps(): readonly SelfCheckGap[] {
+    if (this.#inconclusive !== undefined && this.#survived === undefined) {
+      const { spec, why } = this.#inconclusive;
+      const reason = 'the experiment that takes a node away had no result, so the cluster may not have formed in time';
+      return [{ code: 'formation-inconclusive', subjects: [], reason, example: why, remedy: 'Repeat its run.', spec }];
+    }
     if (this.#failed === undefined) return [];
     const { spec, lostNode } = this.#failed;
     return [

@@ -8,7 +8,12 @@ import type { Job, JobReport } from '../runs/job.ts';
 import { withoutUnusedOptions } from '../space/settings.ts';
 import { withScheduleOf } from '../space/site-schedules.ts';
 
-export type SelfCheckCode = 'no-failover' | 'control-missed' | 'control-inconclusive' | 'no-control';
+export type SelfCheckCode =
+  | 'no-failover'
+  | 'formation-inconclusive'
+  | 'control-missed'
+  | 'control-inconclusive'
+  | 'no-control';
 
 /** A gap that a self-check has found, with the run that shows it, if there is one. */
 export type SelfCheckGap = EvidenceGap<SelfCheckCode> & { readonly spec?: TestSpec };
