@@ -198,11 +198,12 @@ function causeOf({ spec, isSmallest, isInterrupted }: ShrunkRun): readonly strin
   const { nemesis, schedule } = spec;
   const stopReason = isInterrupted ? 'was interrupted' : 'timed out';
   // Any-order mode without steps only delays the start of the run.
-  const faults = schedule?.faults.filter((text) => !/ (any|in)-order$/.test(text)).length ?? 0;
+  const timed = schedule?.faults.filter((text) => !/ (any|in)-order$/.test(text)) ?? [];
+  const faults = timed.length + episodeFaultsOf(spec).length;
   const reason = isSmallest ? 'they could not be converted to a schedule' : `shrinking ${stopReason}`;
   if (nemesis.length > 0) return [`Some of these faults may be unnecessary, because ${reason}.`];
   // Removing a fault changes the timing of the later episodes, which may be enough to hide a rare violation.
-  if (episodeFaultsOf(spec).length > 0 || (schedule?.episodes !== undefined && faults > 0))
+  if (faults > 0 && (schedule?.episodes?.length ?? 0) > 1)
     return [
       `Some of these faults may be unnecessary, because ${isSmallest ? 'removing one also changes the timing' : reason}.`,
     ];

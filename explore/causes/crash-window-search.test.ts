@@ -145,3 +145,29 @@ test('finds the next operation if a crash dates the steps of its event back', as
     later: { distance: 1, passes: true },
   });
 });
+
+const inEpisodes = (...episodes) => ({ ...defaultSpec('etcd', 'set', 1, 3), schedule: { faults: [], episodes } });
+const kill = { f: 'kill', nodes: ['n1'] };
+const killedAt = (at, moments) => [
+  { at, fault: kill },
+  { at, fault: { ...kill, moments } },
+];
+
+test('gives the crash of an episode a fixed time within that episode, and delays only what has followed it', async () => {
+  const crash = `at 0 s kill victim within 50 ms on io:${nameOf(50)}`;
+  const spec = inEpisodes(['at 1.049 s end'], [crash, 'at 0 s send 1 op', 'at 0.05 s start all'], ['at 1 s check']);
+  const failing = { steps, faults: killedAt(steps[50].sentNs, [`io:${nameOf(50)}`]), episodeEndsNs: [1.049e9] };
+  const schedules = [];
+  await findCrashWindow(spec, failing, async ({ schedule }) => void schedules.push(schedule));
+  const withStartAt = (s) => [['at 1.049 s end'], ['at 0 s send 1 op', `at ${s} s start all`], ['at 1 s check']];
+  expect(schedules).toEqual([
+    { faults: ['at 2.05 s kill n1'], episodes: withStartAt(1.05) },
+    { faults: [`at 1.049 s kill n1 on io:${nameOf(49)}`], episodes: withStartAt(0.05) },
+  ]);
+});
+
+test('makes no experiment if either of two entries may have injected the crash', async () => {
+  const episode = [`at 0 s kill n1 within 50 ms on io:${nameOf(50)}`];
+  const failing = { steps, faults: killedAt(steps[50].sentNs, [`io:${nameOf(50)}`]) };
+  expect(await findCrashWindow(inEpisodes(episode, episode), failing, () => expect.unreachable())).toBeUndefined();
+});

@@ -4,17 +4,18 @@ import type { CrashWindow, MovedCrash } from '../../harness/explanations/crash-w
 import { triggerLeadNs } from '../../harness/recording/io-sites.ts';
 import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 import { matchesSite, siteNamesOf } from '../../harness/recording/site-names.ts';
-import { type TimedFault, writeTimedFault } from '../../harness/schedule/fault-syntax.ts';
+import type { FaultEntry } from '../../harness/schedule/episodes/episode-syntax.ts';
+import { type TimedFault, writeInjectedFault } from '../../harness/schedule/fault-syntax.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { nsPerMs, nsPerS } from '../../history/time-units.ts';
-import { entriesOf, withScheduleOf } from '../space/site-schedules.ts';
+import { type Listed, listEntries, listFaults, withDelayAfter, withEntry } from '../shrink/schedule-entries.ts';
+import { entriesOf, withFaultsUntil } from '../space/site-schedules.ts';
 import type { Repeat, SteppedRun } from './experiments.ts';
 import { logTextOf, rareLogsOf, textLengthMax } from './unusual-logs.ts';
 
 interface Crash {
-  /** Its place in the schedule. */
-  readonly index: number;
   readonly fault: CrashWindow['fault'];
+  readonly nodes: readonly string[];
   readonly atNs: number;
   /** The last file operation of the node before it. */
   readonly step: ProgramStep;
@@ -46,20 +47,43 @@ function counterpartOf({ step, atNs }: Crash, crashed: SteppedRun, other: Steppe
   return made.every((each, index) => isSame(each, others[index])) ? others[made.length - 1] : undefined;
 }
 
+/**
+ * Returns the fault that an entry has injected. An episode has its own clock, so its entries are matched by their order. That is
+ * possible only if all those with the same kind of fault and the same trigger have fired.
+ */
+function injectionOf(
+  run: SteppedRun,
+  listed: Listed<FaultEntry>,
+  all: readonly Listed<FaultEntry>[],
+): TimedFault | undefined {
+  const { fault, trigger } = listed.entry;
+  if (listed.episode === 0) return timedInjectionOf(run, listed.entry);
+  const alike = all.filter(({ entry }) => entry.fault.f === fault.f && entry.trigger === trigger);
+  const injected = run.faults.filter((each, index) => {
+    const { moments } = (run.faults[index + 1]?.fault ?? {}) as { readonly moments?: readonly string[] };
+    const hasTrigger = trigger === undefined ? moments === undefined : moments?.includes(trigger);
+    return index % 2 === 0 && each.fault.f === fault.f && hasTrigger;
+  });
+  const isCertain = injected.length === alike.length && alike.every(({ episode }) => episode > 0);
+  return isCertain ? injected[alike.indexOf(listed)] : undefined;
+}
+
+const timedInjectionOf = ({ faults }: SteppedRun, { at, fault }: TimedFault): TimedFault | undefined =>
+  faults.find((each) => each.at >= at && each.fault.f === fault.f);
+
 /** Returns the crash of a schedule's entry, if a file operation has triggered it, or if it hits one node at a fixed time. */
-function crashOf(run: SteppedRun, { at, fault: { f }, trigger }: TimedFault, index: number): Crash | undefined {
+function crashOf(run: SteppedRun, { at, fault: { f }, trigger }: TimedFault, injected?: TimedFault): Crash | undefined {
   if (f !== 'kill' && f !== 'lose-unfsynced') return undefined;
-  const injected = run.faults.find((each) => each.at >= at && each.fault.f === f);
   if (injected === undefined || !('nodes' in injected.fault)) return undefined;
   const { nodes } = injected.fault;
   const site = trigger?.startsWith('io:') ? trigger.slice('io:'.length) : undefined;
   const isVisit = (step: ProgramStep): boolean =>
-    step.kind === 'file' && step.sentNs >= at && matchesSite(siteNamesOf(step), site!);
+    step.kind === 'file' && step.sentNs >= at && step.sentNs <= injected.at && matchesSite(siteNamesOf(step), site!);
   const onlyNode = nodes.length === 1 ? nodes[0] : undefined;
-  const node = site === undefined ? onlyNode : run.steps.find(isVisit)?.from;
+  const node = site === undefined ? onlyNode : run.steps.findLast(isVisit)?.from;
   if (node === undefined || !nodes.includes(node)) return undefined;
   const step = fileStepsOf(run, node).findLast(({ sentNs }) => sentNs <= injected.at);
-  return step && { index, fault: f, atNs: injected.at, step, isTriggered: site !== undefined };
+  return step && { fault: f, nodes, atNs: injected.at, step, isTriggered: site !== undefined };
 }
 
 class CrashWindowSearch {
@@ -67,19 +91,21 @@ class CrashWindowSearch {
   readonly #failing: SteppedRun;
   readonly #crash: Crash;
   readonly #repeat: Repeat;
-  readonly #entries: readonly TimedFault[];
+  readonly #listed: Listed<FaultEntry>;
+  /** The crash cannot move before the fault that precedes it, or out of its episode. */
+  readonly #earliestNs: number;
 
-  constructor(spec: TestSpec, failing: SteppedRun, crash: Crash, repeat: Repeat) {
+  constructor(spec: TestSpec, failing: SteppedRun, listed: Listed<FaultEntry>, crash: Crash, repeat: Repeat) {
     this.#spec = spec;
     this.#failing = failing;
+    this.#listed = listed;
     this.#crash = crash;
     this.#repeat = repeat;
-    this.#entries = entriesOf(spec);
-  }
-
-  /** The crash cannot move before the entry that precedes it. */
-  get #earliestNs(): number {
-    return this.#entries[this.#crash.index - 1]?.at ?? 0;
+    const earlierNs =
+      listed.episode === 0
+        ? [entriesOf(spec)[listed.position - 1]?.at ?? 0]
+        : [...failing.faults.map(({ at }) => at), ...(failing.episodeEndsNs ?? [])].filter((ns) => ns < crash.atNs);
+    this.#earliestNs = Math.max(0, ...earlierNs);
   }
 
   /** Resolves with undefined if nothing suggests that the moment of the crash matters. */
@@ -89,7 +115,7 @@ class CrashWindowSearch {
     const own = fileStepsOf(this.#failing, node);
     const preceding = own.slice(0, own.indexOf(step)).filter(({ sentNs }) => sentNs >= this.#earliestNs);
     const delayedNs = atNs + lookAheadNs;
-    const delayed = await this.#repeat(this.#withCrash({ at: delayedNs }, delayedNs));
+    const delayed = await this.#repeat(this.#withCrash({ at: delayedNs, fault: this.#fault }, delayedNs));
     const counterpart = delayed && counterpartOf(this.#crash, this.#failing, delayed);
     // The last file operation before a fixed time may be long past, and then says nothing about the crash.
     if (
@@ -144,14 +170,13 @@ class CrashWindowSearch {
   /** The run passes or fails only if it agrees with `source` up to this step, and the crash has really followed the step. */
   async #crashAfter(target: ProgramStep, source: SteppedRun): Promise<'passes' | 'fails' | 'misses' | 'inconclusive'> {
     const [site] = siteNamesOf(target);
-    const { index } = this.#crash;
     const previous = source.steps.findLast(
       (each) => each.kind === 'file' && each.sentNs < target.sentNs && matchesSite(siteNamesOf(each), site),
     );
     const at = Math.max(this.#earliestNs, target.sentNs - triggerLeadNs, (previous?.sentNs ?? -1) + 1);
-    const spec = this.#withCrash({ at, trigger: `io:${site}` }, target.sentNs);
-    const run = await this.#repeat(spec);
-    const crash = run && crashOf(run, entriesOf(spec)[index]!, index);
+    const entry = { at, fault: this.#fault, trigger: `io:${site}` };
+    const run = await this.#repeat(this.#withCrash(entry, target.sentNs));
+    const crash = run && crashOf(run, entry, timedInjectionOf(run, entry));
     const reached = crash && counterpartOf(crash, run, source);
     if (run === undefined || reached === undefined) return 'inconclusive';
     if (reached !== target) return 'misses';
@@ -159,25 +184,32 @@ class CrashWindowSearch {
     return run.hasFailed ? 'fails' : 'inconclusive';
   }
 
-  /** Moves the rest of the schedule along with a later crash, so that the outage keeps its length. */
-  #withCrash(timing: Pick<TimedFault, 'at' | 'trigger'>, expectedNs: number): TestSpec {
-    const { index, atNs } = this.#crash;
-    const shiftMs = Math.max(0, Math.ceil((expectedNs - atNs) / nsPerMs));
-    const moved = this.#entries
-      .slice(index)
-      .map((entry, place) =>
-        place === 0 ? { fault: entry.fault, ...timing } : { ...entry, at: entry.at + shiftMs * nsPerMs },
-      );
-    const faults = [
-      ...this.#spec.schedule!.faults.slice(0, index),
-      ...moved.map((entry) => writeTimedFault(entry, nodeIdsOf(this.#spec))),
-    ];
-    const { schedule } = withScheduleOf(this.#spec, faults);
-    return {
-      ...this.#spec,
-      timeLimitMs: this.#spec.timeLimitMs + shiftMs,
-      schedule: { ...this.#spec.schedule, ...schedule! },
-    };
+  get #fault(): TimedFault['fault'] {
+    return { f: this.#crash.fault, nodes: this.#crash.nodes };
+  }
+
+  /** Replaces the crash with a timed one. The rest of its schedule or episode moves along, so that the outage keeps its length. */
+  #withCrash(crash: TimedFault, expectedNs: number): TestSpec {
+    const { position, episode } = this.#listed;
+    const shiftMs = Math.max(0, Math.ceil((expectedNs - this.#crash.atNs) / nsPerMs));
+    const delayed = withDelayAfter(this.#spec, this.#lastBeforeCrash, shiftMs);
+    const rest = withEntry(
+      episode === 0 ? delayed : withFaultsUntil(delayed, expectedNs / nsPerMs + 1),
+      position,
+      undefined,
+    );
+    const index = episode === 0 ? position : entriesOf(rest).filter(({ at }) => at <= crash.at).length;
+    const faults = rest.schedule!.faults.toSpliced(index, 0, writeInjectedFault(crash, nodeIdsOf(rest)));
+    return { ...rest, schedule: { ...rest.schedule!, faults } };
+  }
+
+  /** An episode goes on while its crash waits for a trigger, so only the entries from the next start on surely follow the crash. */
+  get #lastBeforeCrash(): Listed {
+    const { position, episode, entry } = this.#listed;
+    if (episode === 0 || entry.trigger === undefined) return this.#listed;
+    const rest = listEntries(this.#spec).filter((each) => each.episode === episode && each.position >= position);
+    const next = rest.findIndex(({ entry }) => 'end' in entry || ('fault' in entry && entry.fault.f === 'start'));
+    return rest[next - 1] ?? rest.at(-1)!;
   }
 }
 
@@ -192,7 +224,11 @@ export async function findCrashWindow(
   repeat: Repeat,
   noticedNs?: number,
 ): Promise<CrashWindow | undefined> {
-  const crashes = entriesOf(spec).flatMap((entry, index) => crashOf(failing, entry, index) ?? []);
+  const crashes = listFaults(spec).flatMap((listed, _, all) => {
+    const entry = listed.episode === 0 ? listed.entry : { ...listed.entry, at: 0 };
+    const crash = crashOf(failing, entry, injectionOf(failing, listed, all));
+    return crash === undefined ? [] : { ...crash, listed };
+  });
   const hasReturned = ({ step, atNs }: Crash): boolean =>
     noticedNs === undefined ||
     fileStepsOf(failing, step.from).some(({ sentNs }) => sentNs > atNs && sentNs <= noticedNs) ||
@@ -200,5 +236,5 @@ export async function findCrashWindow(
       ({ at, fault }) => fault.f === 'start' && fault.nodes.includes(step.from) && at > atNs && at <= noticedNs,
     );
   const crash = crashes.findLast(({ isTriggered }) => isTriggered) ?? crashes.findLast(hasReturned);
-  return crash && new CrashWindowSearch(spec, failing, crash, repeat).find();
+  return crash && new CrashWindowSearch(spec, failing, crash.listed, crash, repeat).find();
 }

@@ -12,6 +12,8 @@ export interface SteppedRun {
   readonly steps: readonly ProgramStep[];
   /** The invocation and the completion of each fault, without selectors. */
   readonly faults: readonly TimedFault[];
+  /** The times at which episodes and their checks ended. */
+  readonly episodeEndsNs?: readonly number[];
 }
 
 export interface RepeatedRun extends SteppedRun {

@@ -73,3 +73,12 @@ test.each(['log-size=4', 'pause n3'])('%s is not named if the crash has not fire
   const { passing, variations } = await findNeighbours(spec, original, parameters, repeat);
   expect([passing, variations.passingChanges]).toEqual([[], []]);
 });
+
+test('the faults of episodes are changed too', async () => {
+  const inEpisode = { ...spec, schedule: { faults: [], episodes: [spec.schedule.faults] } };
+  const repeat = ({ schedule }) => needing('kill n1 n2')(withScheduleOf(spec, schedule.episodes[0]));
+  const { variations } = await findNeighbours(inEpisode, original, [], repeat);
+  expect(variations.passingChanges).toEqual([
+    { kind: 'fault', fault: 'at 1 s kill n1 n2', replacement: 'at 1 s kill n1' },
+  ]);
+});

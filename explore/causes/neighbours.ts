@@ -1,14 +1,15 @@
 /** Repeats a failing run with other seeds, milder faults, and default tuning parameters. */
 
 import type { RunChange, Variations } from '../../harness/explanations/variations.ts';
+import { type FaultEntry, writeEpisodeEntry } from '../../harness/schedule/episodes/episode-syntax.ts';
 import type { TimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { maskedEntry } from '../../harness/secrets/spec-secrets.ts';
 import { faultDescriptors } from '../../harness/spec/fault.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { TuningParameter } from '../../node-contract/system.ts';
+import { type Listed, listFaults, withEntry } from '../shrink/schedule-entries.ts';
 import { milderEntries } from '../shrink/simpler-schedule.ts';
 import { targetOptionsOf, withoutTargetOptions } from '../space/settings.ts';
-import { entriesOf } from '../space/site-schedules.ts';
 import { hasSameCrashes, type Repeat, type RepeatedRun, type SteppedRun } from './experiments.ts';
 
 /** The runs that resemble a failing one. */
@@ -33,27 +34,20 @@ const changedFaultsMax = 4;
 const changedParametersMax = 4;
 
 /** A milder fault, such as a kill that spares a node, still causes the log lines that the original causes in any case. */
-function changesOfFault(spec: TestSpec, index: number): Alternatives {
-  const schedule = spec.schedule!;
-  const entry = schedule.faults[index]!;
-  const fault = maskedEntry(entry);
-  const withFaults = (faults: readonly string[]): TestSpec => ({ ...spec, schedule: { ...schedule, faults } });
-  const omitted: Variant = {
-    change: { kind: 'fault', fault },
-    spec: withFaults(schedule.faults.toSpliced(index, 1)),
-    omittedFault: entriesOf(spec)[index]!,
-  };
-  const replacement = milderEntries('faults', entry, spec).at(-1);
-  if (replacement === undefined) return [omitted];
-  const milder = withFaults(schedule.faults.with(index, replacement));
-  return [{ change: { kind: 'fault', fault, replacement: maskedEntry(replacement) }, spec: milder }, omitted];
+function changesOfFault(spec: TestSpec, { position, text, entry }: Listed<FaultEntry>): Alternatives {
+  const change = { kind: 'fault', fault: maskedEntry(text) } as const;
+  const omitted: Variant = { change, spec: withEntry(spec, position, undefined), omittedFault: entry };
+  const milder = milderEntries(entry).at(-1);
+  if (milder === undefined) return [omitted];
+  const replacement = maskedEntry(writeEpisodeEntry(milder, spec));
+  return [{ change: { ...change, replacement }, spec: withEntry(spec, position, milder) }, omitted];
 }
 
 const changesOfLastFaults = (spec: TestSpec): readonly Alternatives[] =>
-  entriesOf(spec)
-    .flatMap(({ fault }, index) => (faultDescriptors.has(fault.f) ? index : []))
+  listFaults(spec)
+    .filter(({ entry }) => faultDescriptors.has(entry.fault.f))
     .slice(-changedFaultsMax)
-    .map((index) => changesOfFault(spec, index));
+    .map((each) => changesOfFault(spec, each));
 
 function changesOfTuning(spec: TestSpec, parameters: readonly TuningParameter[]): readonly Alternatives[] {
   const changes = parameters.flatMap(({ name, default: initial }): readonly Alternatives[] => {

@@ -107,3 +107,9 @@ test.each(['kill', 'control'])('the %s run may differ only after the power failu
   expect(await findWithout(1)).toBeUndefined();
   expect(await findWithout(2)).toBeDefined();
 });
+
+test('finds the power failure of an episode', async () => {
+  const inEpisode = { ...spec, schedule: { faults: [], episodes: [spec.schedule.faults] } };
+  const repeat = ({ schedule }) => needing(2)(withScheduleOf(spec, [...schedule.faults, ...schedule.episodes[0]]));
+  expect(await findUnsyncedWrites(inEpisode, failing, [], repeat)).toMatchObject({ atNs: 2e9, count: 1 });
+});

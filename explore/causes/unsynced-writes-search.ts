@@ -3,10 +3,10 @@
 import type { UnsyncedWrites } from '../../harness/explanations/unsynced-writes.ts';
 import { lostFileSteps, mostRelevantLosses } from '../../harness/recording/lost-file-steps.ts';
 import type { NodeEvent } from '../../harness/recording/node-event.ts';
-import { type TimedFault, writeTimedFault } from '../../harness/schedule/fault-syntax.ts';
-import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
+import type { TimedFault } from '../../harness/schedule/fault-syntax.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { nsPerMs } from '../../history/time-units.ts';
-import { entriesOf } from '../space/site-schedules.ts';
+import { listFaults, withChangedEntries, withDelayAfter, withDiskModelOf } from '../shrink/schedule-entries.ts';
 import { bisectFaults } from './bisection.ts';
 import { hasSameFileSteps, type Repeat, type SteppedRun } from './experiments.ts';
 import { fileEventOf } from './unusual-file-operations.ts';
@@ -25,35 +25,20 @@ const lateWriteNsMax = 50 * nsPerMs;
 const isPowerFailure = ({ fault }: TimedFault): boolean => fault.f === 'lose-unfsynced';
 const nodesOf = ({ fault }: TimedFault): readonly string[] => ('nodes' in fault ? fault.nodes : []);
 
-const withEntries = (spec: TestSpec, entries: readonly TimedFault[]): TestSpec => ({
-  ...spec,
-  schedule: { ...spec.schedule!, faults: entries.map((each) => writeTimedFault(each, nodeIdsOf(spec))) },
-});
-
-/** Replaces the power failures with kills, from an entry of the schedule on. */
+/** Replaces the power failures with kills, from a position of the schedule on. */
 function withKillsFrom(spec: TestSpec, first: number): TestSpec {
-  const entries = entriesOf(spec).map(
-    (entry, index): TimedFault =>
-      index >= first && isPowerFailure(entry) ? { ...entry, fault: { f: 'kill', nodes: nodesOf(entry) } } : entry,
+  const changed = withChangedEntries(spec, ({ position, entry }) =>
+    position >= first && 'fault' in entry && isPowerFailure(entry)
+      ? { ...entry, fault: { f: 'kill', nodes: nodesOf(entry) } }
+      : entry,
   );
-  // The disk model changes the timing, so the run must keep a disk fault.
-  const keepsModel = entries.some((each) => each.fault.f === 'restore-disks' || isPowerFailure(each));
-  return withEntries(spec, keepsModel ? entries : [{ at: 0, fault: { f: 'restore-disks' } }, ...entries]);
-}
-
-/** Delays the entries from an index on, and the final heal. */
-function withDelayFrom(spec: TestSpec, first: number): TestSpec {
-  const entries = entriesOf(spec).map((entry, index) =>
-    index < first ? entry : { ...entry, at: entry.at + controlDelayMs * nsPerMs },
-  );
-  return withEntries({ ...spec, timeLimitMs: spec.timeLimitMs + controlDelayMs }, entries);
+  return withDiskModelOf(spec, changed);
 }
 
 /** Bisects for the power failure with which the violation appears, and resolves with it as it was injected. */
 async function findPowerFailure(spec: TestSpec, failing: SteppedRun, repeat: Repeat): Promise<TimedFault | undefined> {
-  const entries = entriesOf(spec);
-  const indexes = entries.flatMap((entry, index) => (isPowerFailure(entry) ? index : []));
-  const decisive = await bisectFaults(indexes.length, (index) => repeat(withKillsFrom(spec, indexes[index]!)));
+  const listed = listFaults(spec).filter(({ entry }) => isPowerFailure(entry));
+  const decisive = await bisectFaults(listed.length, (index) => repeat(withKillsFrom(spec, listed[index]!.position)));
   if (decisive === undefined) return undefined;
   const { faults } = decisive.passing;
   const has = (f: string, like: TimedFault): boolean =>
@@ -63,8 +48,8 @@ async function findPowerFailure(spec: TestSpec, failing: SteppedRun, repeat: Rep
   if (failure === undefined || !has('kill', failure)) return undefined;
   if (!hasSameFileSteps(decisive.passing, failing, failure.at)) return undefined;
   // A kill also changes the timing of the recovery, so the violation must survive such a change.
-  const next = indexes[decisive.index]! + 1;
-  const control = await repeat(withDelayFrom(withKillsFrom(spec, next), next));
+  const last = listed[decisive.index]!;
+  const control = await repeat(withDelayAfter(withKillsFrom(spec, last.position + 1), last, controlDelayMs));
   return control?.hasFailed && hasSameFileSteps(control, failing, failure.at) ? failure : undefined;
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { defaultSpec } from '../../harness/spec/spec.ts';
-import { shrinkEpisodes } from './shrink-episodes.ts';
+import { shrink } from './shrink.ts';
 
 const episodeOf = (node) => [
   'at 0 s send 4 ops',
@@ -12,26 +12,35 @@ const episodeOf = (node) => [
 ];
 
 const episodes = ['n2', 'n2', 'n2', 'n3', 'n2', 'n2'].map(episodeOf);
+const violation = { checker: 'set' };
 
 async function shrunk(fails, given = episodes) {
-  const firstFailure = async ([spec], seeds) => {
-    const runs = Array.from({ length: seeds }, (_, i) => ({ spec: { ...spec, seed: spec.seed + i } }));
-    return runs.find((run) => fails(String(run.spec.schedule.episodes), run.spec.seed));
-  };
+  const firstFailure = (spec, seeds) =>
+    Array.from({ length: seeds }, (_, i) => ({ violation, spec: { ...spec, seed: spec.seed + i } })).find((run) =>
+      fails(String(run.spec.schedule.episodes), run.spec),
+    );
   const spec = { ...defaultSpec('store', 'set', 0, 3), schedule: { faults: [], episodes: given } };
-  return (await shrinkEpisodes({ spec }, firstFailure)).spec.schedule.episodes;
+  const shrinker = {
+    attempt: async (specs, seeds) => specs.map((each) => firstFailure(each, seeds)),
+    width: 1,
+    record: async () => undefined,
+    isOver: () => false,
+  };
+  return (await shrink({ spec, violation }, shrinker)).spec;
 }
 
 const original = String(episodes.slice(0, 4));
 
 test('a violation that only one seed in ten shows still shrinks to its fault', async () => {
-  const fails = (text, seed) =>
+  const fails = (text, { seed }) =>
     text.startsWith(original) || (text.includes('kill n3') && (seed + text.length) % 10 === 0);
-  expect(await shrunk(fails)).toEqual([['at 0.2 s kill n3', 'at 1 s start all', 'at 1 s check']]);
+  const [entries, ...others] = (await shrunk(fails)).schedule.episodes;
+  expect([entries.slice(0, -1), others]).toEqual([['at 0.2 s kill n3', 'at 1 s start all'], []]);
 });
 
 test('a violation that recurs in no other run loses the episodes after it', async () => {
-  expect(await shrunk((text, seed) => seed === 0 && text.startsWith(original))).toEqual(episodes.slice(0, 4));
+  const { schedule } = await shrunk((text, { seed }) => seed === 0 && text.startsWith(original));
+  expect(schedule.episodes).toEqual(episodes.slice(0, 4));
 });
 
 test.each([
@@ -39,6 +48,27 @@ test.each([
   [/lose-unfsynced n3/, 'lose-unfsynced'],
 ])('if the violation needs %s, a power failure shrinks to %s', async (needed, fault) => {
   const given = [episodeOf('n3').map((entry) => entry.replace('kill', 'lose-unfsynced'))];
-  const [[first]] = await shrunk((text) => needed.test(text), given);
-  expect(first).toBe(`at 0.2 s ${fault} n3`);
+  const { schedule } = await shrunk((text) => needed.test(text), given);
+  expect(schedule).toMatchObject({
+    faults: [],
+    episodes: [[`at 0.2 s ${fault} n3`, 'at 1 s start all', 'at 1 s end']],
+  });
+});
+
+test('a run loses clients, ops, and the episode that only turned on the disk model', async () => {
+  const fails = (text, { concurrency, schedule }) =>
+    /send [2-4] ops.*kill n3/.test(text) && concurrency > 1 && JSON.stringify(schedule).includes('restore-disks');
+  expect(await shrunk(fails, [episodeOf('n3'), ['at 0 s restore-disks']])).toMatchObject({
+    concurrency: 2,
+    schedule: {
+      faults: ['at 0 s restore-disks'],
+      episodes: [['at 0 s send 2 ops', 'at 0.2 s kill n3', 'at 1 s start all', 'at 1 s end']],
+    },
+  });
+});
+
+test('an inverse stays if its fault is in an earlier episode', async () => {
+  const given = [['at 0 s send 4 ops', 'at 0.2 s kill n3'], ['at 1 s start all']];
+  const { schedule } = await shrunk((text) => /kill n3.*start all/.test(text), given);
+  expect(schedule.episodes).toEqual([['at 0.2 s kill n3'], ['at 1 s start all']]);
 });

@@ -31,11 +31,13 @@ import type { Finding } from '../runs/job.ts';
 import { withoutFaults, withoutTargetOptions, withoutUnusedOptions } from '../space/settings.ts';
 import { bursts } from './bursts.ts';
 import type { RecordedSchedule } from './recorded-schedule.ts';
+import { listEntries, withDiskModelOf, withEntry } from './schedule-entries.ts';
 import { shorterSchedules } from './shorter-schedule.ts';
-import { shrinkEpisodes, withTimedFaults } from './shrink-episodes.ts';
+import { actionsOf, fewestEpisodes, withActions } from './shrink-episodes.ts';
 import {
   kindsOfSteps,
   milderEntries,
+  milderStepsOf,
   withMilderFaultStep,
   withoutDuplicates,
   withoutSteps,
@@ -68,8 +70,9 @@ export interface Shrinker {
   isOver(): boolean;
 }
 
-const lists = ['ops', 'faults', 'steps'] as const;
+const lists = ['ops', 'faults', 'episodes', 'steps'] as const;
 type List = (typeof lists)[number];
+type TextList = Exclude<List, 'episodes'>;
 
 /** With about this many chunks, each is large enough to be worth several seeds. */
 const fewParts = 8;
@@ -89,6 +92,7 @@ function seedsFor({ schedule, simulator }: TestSpec): number {
 const seedsTriedAnyOrder = 300;
 /** Without a schedule, no fault can be removed, so finding one is worth many seeds. */
 const seedsToSchedule = 40;
+const seedsForRareEpisodes = 16;
 const seedsForSourceLines = 10;
 const seedsAtOnce = 20;
 const cachedFailuresMax = 500;
@@ -128,18 +132,31 @@ export async function shrink({ recorded, ...finding }: FindingToShrink, uncached
   return shrinkRun(fromCheckpoint ?? finding, shrinker);
 }
 
-/** The experiments that explain a finding need its faults at fixed times, so they leave their episodes in the end, if possible. */
 async function shrinkRunOfEpisodes(finding: Finding, shrinker: Shrinker): Promise<Finding> {
   const faultless = await firstOf([withoutFaults(finding.spec)], shrinker, 1);
-  const small = await shrinkEpisodes(faultless ?? finding, (specs, seeds) => firstOf(specs, shrinker, seeds));
+  const few = await fewestEpisodes(faultless ?? finding, (specs, seeds) => firstOf(specs, shrinker, seeds));
+  let small = await shrinkSchedule(few, shrinker);
+  if (!(await recursReadily(small, shrinker))) {
+    const persistent: Shrinker = { ...shrinker, attempt: (specs) => shrinker.attempt(specs, seedsForRareEpisodes) };
+    const smaller = await removeChunks('episodes', Number.POSITIVE_INFINITY, small, persistent);
+    if (smaller !== small) small = await minimize(smaller, shrinker);
+  }
   const recorded = shrinker.isOver() ? undefined : await shrinker.record(small.spec);
-  if (recorded === undefined) return small;
-  const schedules = [
-    ...withExplicitOps(small.spec, recorded, shrinker),
-    withTimedFaults(withoutFaults(small.spec), recorded),
-  ];
-  const timed = await firstOf(schedules, shrinker, seedsTried);
-  return shrinkSchedule(timed ?? small, shrinker);
+  const schedules = recorded === undefined ? [] : withExplicitOps(small.spec, recorded, shrinker);
+  const timed = await firstOf(
+    schedules.map((spec) => withDiskModelOf(small.spec, spec)),
+    shrinker,
+    1,
+  );
+  const smallest = timed && (await shrinkSchedule(timed, shrinker));
+  // Until it is shrunk, a list of ops includes all probes and final reads.
+  return smallest === undefined || shrinker.isOver() ? small : smallest;
+}
+
+async function recursReadily({ spec }: Finding, shrinker: Shrinker): Promise<boolean> {
+  const recursWith = async (seed: number): Promise<boolean> =>
+    (await firstOf([{ ...spec, seed }], shrinker, 1)) !== undefined;
+  return (await recursWith(spec.seed + 1)) && recursWith(spec.seed + 2);
 }
 
 const hasFaults = ({ nemesis, schedule }: TestSpec): boolean => nemesis.length > 0 || Boolean(schedule?.faults.length);
@@ -210,6 +227,7 @@ async function shrinkSchedule(finding: Finding, shrinker: Shrinker): Promise<Fin
   // While much can be removed, another candidate is a better use of a run than another seed.
   const withOneSeed: Shrinker = { ...shrinker, attempt: (specs) => shrinker.attempt(specs, 1) };
   if (shrinker.isCluster) smallest = await removeChunks('faults', fewParts, smallest, withOneSeed);
+  smallest = await removeChunks('episodes', fewParts, smallest, withOneSeed);
   if (hasPrograms) smallest = await minimize(smallest, withOneSeed);
   // The heal delivers everything that is in flight, so it could replace most steps, and would bury the cause in noise.
   const beforeHeal: Shrinker = {
@@ -248,7 +266,7 @@ async function minimize(finding: Finding, shrinker: Shrinker): Promise<Finding> 
       for (const list of lists) smallest = await removeChunks(list, partsMax, smallest, shrinker);
       smallest = await withPerformedEntries(smallest, shrinker);
       if (isFine) smallest = await shrinkToFixpoint(smallest, withoutDuplicates, shrinker);
-      if (isFine) for (const list of lists) smallest = await makeMilder(list, smallest, shrinker);
+      if (isFine) smallest = await makeMilder(smallest, shrinker);
       smallest = await shrinkToFixpoint(smallest, smallerClusters, shrinker);
     }
   }
@@ -306,13 +324,22 @@ async function removeKindsOfSteps(finding: Finding, shrinker: Shrinker): Promise
   return smallest;
 }
 
-/** Replaces each entry of one list with its mildest form that keeps the violation. */
-async function makeMilder(list: List, finding: Finding, shrinker: Shrinker): Promise<Finding> {
+/** Replaces each fault, burst, and step with its mildest form that keeps the violation. */
+async function makeMilder(finding: Finding, shrinker: Shrinker): Promise<Finding> {
   let smallest = finding;
-  for (let i = 0; i < itemsOf(smallest.spec, list).length && !shrinker.isOver(); i++) {
+  // Positions count from the end, because an entry for the disk model may be added at the start.
+  for (let fromEnd = listEntries(finding.spec).length; fromEnd > 0 && !shrinker.isOver(); fromEnd--) {
     const milder = (spec: TestSpec): readonly TestSpec[] => {
-      const items = itemsOf(spec, list);
-      return milderEntries(list, items[i] as string, spec).map((text) => withList(spec, list, items.with(i, text)));
+      const { position, episode, entry } = listEntries(spec).at(-fromEnd)!;
+      const specs = milderEntries(entry).map((each) => withEntry(spec, position, each));
+      return episode === 0 ? specs : specs.map((each) => withDiskModelOf(spec, each));
+    };
+    smallest = await shrinkToFixpoint(smallest, milder, shrinker);
+  }
+  for (let i = 0; i < itemsOf(smallest.spec, 'steps').length && !shrinker.isOver(); i++) {
+    const milder = (spec: TestSpec): readonly TestSpec[] => {
+      const steps = itemsOf(spec, 'steps');
+      return milderStepsOf(steps[i]!, spec).map((text) => withList(spec, 'steps', steps.with(i, text)));
     };
     smallest = await shrinkToFixpoint(smallest, milder, shrinker);
   }
@@ -342,11 +369,17 @@ async function withPerformedEntries(finding: Finding, shrinker: Shrinker): Promi
 /** Removes chunks from one list of the schedule, large chunks first. */
 async function removeChunks(list: List, partsMax: number, finding: Finding, shrinker: Shrinker): Promise<Finding> {
   let smallest = finding;
+  const { spec } = finding;
+  const texts = list === 'episodes' ? [] : itemsOf(spec, list);
+  const textsAt = (indexes: readonly number[]): readonly string[] => indexes.map((index) => texts[index]!);
+  const only = (kept: readonly number[]): TestSpec =>
+    list === 'episodes' ? withActions(spec, kept) : withList(spec, list, textsAt(kept));
+  const all = list === 'episodes' ? actionsOf(spec) : [...texts.keys()];
   // Work backwards, so that entries after the violation are removed first.
-  const search = deltaDebugging(itemsOf(finding.spec, list).toReversed(), shrinker.width);
+  const search = deltaDebugging(all.toReversed(), shrinker.width);
   for (let step = search.next(); !step.done && step.value.chunks <= partsMax && !shrinker.isOver(); ) {
     const { lists, chunks } = step.value;
-    const specs = lists.map((items) => withList(smallest.spec, list, items.toReversed()));
+    const specs = lists.map((kept) => ({ ...only(kept.toReversed()), seed: smallest.spec.seed }));
     const found = await shrinker.attempt(specs, chunks > 2 * fewParts ? 1 : seedsFor(smallest.spec));
     const first = found.findIndex((each) => each !== undefined);
     smallest = found[first] ?? smallest;
@@ -355,17 +388,17 @@ async function removeChunks(list: List, partsMax: number, finding: Finding, shri
   return smallest;
 }
 
-const itemsOf = ({ schedule }: TestSpec, list: List): readonly string[] => schedule?.[list] ?? [];
+const itemsOf = ({ schedule }: TestSpec, list: TextList): readonly string[] => schedule?.[list] ?? [];
 
-function withList(spec: TestSpec, list: List, items: readonly string[]): TestSpec {
+function withList(spec: TestSpec, list: TextList, items: readonly string[]): TestSpec {
   return { ...spec, schedule: { ...(spec.schedule as ScheduleSpec), [list]: items } };
 }
 
 /** Returns candidates with less time, less load, or fewer options. */
 function smallerRuns(spec: TestSpec, shrinker: Shrinker): readonly TestSpec[] {
-  const { timeLimitMs, opTimeoutMs, rate, concurrency, nodes, schedule } = spec;
+  const { timeLimitMs, rate, schedule } = spec;
   if (schedule?.ops !== undefined) return [...smallerSchedules(spec, schedule.ops), ...withoutOptions(spec, shrinker)];
-  if (schedule?.episodes !== undefined) return withoutOptions(spec, shrinker);
+  if (schedule?.episodes !== undefined) return [...fewerClients(spec), ...withoutOptions(spec, shrinker)];
   const shorter = (ms: number): TestSpec => ({
     ...spec,
     timeLimitMs: ms,
@@ -386,16 +419,18 @@ function smallerRuns(spec: TestSpec, shrinker: Shrinker): readonly TestSpec[] {
       ? [shorter(roundedUp(timeLimitMs / 2)), shorter(roundedUp(timeLimitMs * 0.8))]
       : []),
     ...(spec.isScenario ? [] : rates).map((each) => ({ ...spec, rate: each })),
-    // Clients retry until the cluster recovers, so fewer clients and longer timeouts both mean fewer ops.
-    ...(concurrency > nodes ? [{ ...spec, concurrency: nodes }] : []),
-    ...(concurrency > 1
-      ? [
-          { ...spec, concurrency: 1 },
-          { ...spec, concurrency: concurrency - 1 },
-        ]
-      : []),
-    ...(opTimeoutMs < defaultOpTimeoutMs ? [{ ...spec, opTimeoutMs: defaultOpTimeoutMs }] : []),
+    ...fewerClients(spec),
     ...withoutOptions(spec, shrinker),
+  ];
+}
+
+/** Clients retry until the cluster recovers, so fewer clients and longer timeouts both mean fewer ops. */
+function fewerClients(spec: TestSpec): readonly TestSpec[] {
+  const { concurrency, nodes, opTimeoutMs } = spec;
+  const counts = [...new Set([nodes, 1, concurrency - 1])].filter((count) => count > 0 && count < concurrency);
+  return [
+    ...counts.map((count) => ({ ...spec, concurrency: count })),
+    ...(opTimeoutMs < defaultOpTimeoutMs ? [{ ...spec, opTimeoutMs: defaultOpTimeoutMs }] : []),
   ];
 }
 

@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
+import { readEpisodeEntry, writeEpisodeEntry } from '../../harness/schedule/episodes/episode-syntax.ts';
 import { defaultSpec } from '../../harness/spec/spec.ts';
 import { milderEntries } from './simpler-schedule.ts';
+
+const spec = defaultSpec('etcd', 'set', 1, 3);
 
 test.each([
   ['stall n1 for 50 ms skip 2 in "*"', ['stall n1 for 50 ms in "*"', 'stall n1 for 25 ms skip 2 in "*"']],
@@ -11,6 +14,6 @@ test.each([
   ],
   ['delay-connection n1>n2 0 % by 10 ms seed 1', []],
 ])('the milder forms of %s', (fault, expected) => {
-  const milder = milderEntries('faults', `at 1 s ${fault}`, defaultSpec('etcd', 'set', 1, 3));
+  const milder = milderEntries(readEpisodeEntry(`at 1 s ${fault}`, spec)).map((each) => writeEpisodeEntry(each, spec));
   expect(milder).toEqual(expected.map((each) => `at 1 s ${each}`));
 });

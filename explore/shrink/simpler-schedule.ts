@@ -4,19 +4,29 @@
  */
 
 import { countEach } from '../../checkers/group-by.ts';
-import { readTimedFault, type TimedFault, writeTimedFault } from '../../harness/schedule/fault-syntax.ts';
+import type { EpisodeEntry } from '../../harness/schedule/episodes/episode-syntax.ts';
 import { readTimedStep, type Step, type TimedStep, writeTimedStep } from '../../harness/schedule/step-syntax.ts';
 import { beginsFault, type Fault, type FaultOf, powerFailures } from '../../harness/spec/fault.ts';
 import { nodeIdsOf, type ScheduleSpec, type TestSpec } from '../../harness/spec/spec.ts';
 
-/** Returns the milder forms of an entry of `faults` or `steps`. Ops have none. */
-export function milderEntries(list: 'ops' | 'faults' | 'steps', text: string, spec: TestSpec): readonly string[] {
-  const nodeIds = nodeIdsOf(spec);
-  if (list === 'ops') return [];
-  if (list === 'faults') {
-    return milderTimedFaults(readTimedFault(text, nodeIds, spec.roles)).map((each) => writeTimedFault(each, nodeIds));
+/** Returns the milder forms of a timed fault, or of an entry of an episode. */
+export function milderEntries(entry: EpisodeEntry): readonly EpisodeEntry[] {
+  const { at } = entry;
+  if ('end' in entry) return entry.end === 'check' ? [{ at, end: 'end' }] : [];
+  if ('burst' in entry) {
+    const { burst } = entry;
+    const counts = [...new Set([1, burst.count >> 1, burst.count - 1])].filter((n) => n > 0 && n < burst.count);
+    return counts.map((count) => ({ at, burst: { ...burst, count, everyMs: count === 1 ? 1 : burst.everyMs } }));
   }
-  const { at, step } = readTimedStep(text, nodeIds);
+  return [
+    ...(entry.trigger === undefined ? [] : [{ at, fault: entry.fault }]),
+    ...(entry.skip ? [{ ...entry, skip: 0 }] : []),
+    ...milderFaults(entry.fault).map((fault) => ({ ...entry, fault })),
+  ];
+}
+
+export function milderStepsOf(text: string, spec: TestSpec): readonly string[] {
+  const { at, step } = readTimedStep(text, nodeIdsOf(spec));
   return milderSteps(step).map((each) => writeTimedStep({ at, step: each }));
 }
 
@@ -30,7 +40,7 @@ export function withMilderFaultStep(spec: TestSpec): readonly TestSpec[] {
   const nodeIds = nodeIdsOf(spec);
   return steps.flatMap((text, i) => {
     if (ordinarySteps.has(readTimedStep(text, nodeIds).step.does)) return [];
-    const lists = [steps.toSpliced(i, 1), ...milderEntries('steps', text, spec).map((each) => steps.with(i, each))];
+    const lists = [steps.toSpliced(i, 1), ...milderStepsOf(text, spec).map((each) => steps.with(i, each))];
     return lists.map((list) => ({ ...spec, schedule: { ...schedule, steps: list } }));
   });
 }
@@ -65,11 +75,6 @@ function milderSteps(step: Step): readonly Step[] {
   // A crash that keeps some writes then shows that the violation needs exactly those.
   return step.does === 'crash' && step.kept > 0 ? [{ ...step, kept: 0 }] : [];
 }
-
-const milderTimedFaults = (timed: TimedFault): readonly TimedFault[] => [
-  ...(timed.trigger === undefined ? [] : [{ at: timed.at, fault: timed.fault }]),
-  ...milderFaults(timed.fault).map((fault) => ({ ...timed, fault })),
-];
 
 function milderFaults(fault: Fault): readonly Fault[] {
   if (fault.f === 'bump') return withoutOneNode(fault.deltaMs).map((deltaMs) => ({ ...fault, deltaMs }));

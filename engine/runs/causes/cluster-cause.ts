@@ -6,14 +6,13 @@ import { hasSameCrashes, type Repeat, type RepeatedRun, type SteppedRun } from '
 import { findNeighbours, type Neighbours } from '../../../explore/causes/neighbours.ts';
 import { type AcknowledgedOp, findUnsyncedWrites } from '../../../explore/causes/unsynced-writes-search.ts';
 import { isSameViolation, type Violation, violationOf } from '../../../explore/runs/violation.ts';
-import { entriesOf } from '../../../explore/space/site-schedules.ts';
+import { allEntriesOf } from '../../../explore/space/site-schedules.ts';
 import { isConfirmed } from '../../../harness/explanations/crash-window.ts';
 import { type ProgramStep, shortened } from '../../../harness/recording/program-steps.ts';
 import type { Results } from '../../../harness/results/results.ts';
 import { skipsMore } from '../../../harness/results/skipped-checks.ts';
 import { unrecorded } from '../../../harness/run/memory-journal.ts';
 import type { Registry } from '../../../harness/run/resolved-test.ts';
-import { episodeFaultsOf } from '../../../harness/schedule/episodes/episode-syntax.ts';
 import { faultOpsOf } from '../../../harness/spec/fault.ts';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
 import { type TuningParameter, tuningParametersOf } from '../../../node-contract/system.ts';
@@ -28,6 +27,9 @@ const opLengthMax = 60;
 const steppedRunOf = ({ history }: TestedRun, steps: readonly ProgramStep[]): SteppedRun => ({
   steps,
   faults: faultOpsOf(history).map(({ time, value }) => ({ at: time, fault: value })),
+  episodeEndsNs: [...history.nemesisLines()].flatMap((line) =>
+    history.op(line).f === 'settle' ? history.time(line) : [],
+  ),
 });
 
 /**
@@ -66,12 +68,10 @@ export async function withClusterCause(
   const { spec, results } = outcome;
   const violation = violationOf(results);
   if (violation === undefined || results.checkers.determinism !== undefined) return outcome;
-  const hasTriggeredFault = entriesOf(spec).some(({ trigger }) => trigger?.startsWith('io:'));
+  const hasTriggeredFault = allEntriesOf(spec).some(({ trigger }) => trigger?.startsWith('io:'));
   if (!hasTriggeredFault && !hasOnlyNativeNodes(results)) return outcome;
-  if (entriesOf(spec).length === 0 && spec.nemesis.length + episodeFaultsOf(spec).length > 0) {
-    const step =
-      spec.nemesis.length > 0 ? 'turn the random faults into a schedule' : "give the episodes' faults fixed times";
-    notify(`no experiments were made, because shrinking did not ${step}`);
+  if (allEntriesOf(spec).length === 0 && spec.nemesis.length > 0) {
+    notify('no experiments were made, because shrinking did not turn the random faults into a schedule');
     return outcome;
   }
   const passing: SteppedRun[] = [];

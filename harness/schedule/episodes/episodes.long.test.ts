@@ -157,6 +157,7 @@ test('a search finds the crash at a later visit, and shrinks it to a schedule th
   expect(code, stderr).toBe(1);
   const [{ shrunk, schedule }] = JSON.parse(stdout).findings;
   expect(shrunk.faults).toEqual({ operate: 1, kill: 1 });
+  expect(shrunk.crashWindow).toMatchObject({ after: expect.stringMatching(/^write .data.steps: [9a]$/) });
   const replay = await ftestHere(['journal', '--schedule', schedule, '--no-report', '--json'], { cwd, oneCore: true });
   expect(JSON.parse(replay.stdout).history.sha256).toBe(shrunk.history.sha256);
 });
