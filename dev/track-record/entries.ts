@@ -346,6 +346,19 @@ export const entries: readonly Entry[] = [
     onFixed: noFix,
   },
   {
+    name: 'nats-hidden-message',
+    kind: 'unreported',
+    title: 'NATS: a pull consumer hides messages',
+    about: `If the first delivery of a message finds that its subscriber has left, the server lowers the message's delivery count below
+      zero. The next delivery then counts as a first one again, and lowers the counter of pending messages a second time. Once that counter is 0,
+      \`num_pending\` is 0 and a pull with \`no_wait\` gets \`404 No Messages\`, although messages remain. They are not lost, because a pull
+      that waits gets them. \`explore\` found this in the simulator with two stalls, and the script confirms it without ftest and with default settings.`,
+    command: 'dev/track-record/testdata/nats-hidden-message.mjs',
+    affected: nats('2.10.23'),
+    onAffected: '5 of 5 consumers hid a message.',
+    onFixed: 'The source of 2.15.4 no longer lowers the count below zero. That release was not run.',
+  },
+  {
     name: 'antietcd-stale-read',
     kind: 'unreported',
     title: 'antietcd: split brain and stale reads',

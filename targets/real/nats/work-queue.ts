@@ -35,8 +35,8 @@ const ask = async <Info>(connection: NatsConnection, subject: string): Promise<I
 
 /**
  * The server answers `no_wait` and reports `num_pending` from a counter, which lags behind an acknowledged message. In 2.10.23 it
- * can also stay too low after pulls have timed out. So if the stream has a later message than the consumer has delivered, a second
- * pull waits, which makes the server read the stream.
+ * also stays too low after a failed delivery, as to a pull that has timed out. So if the stream has a later message than the consumer
+ * has delivered, a second pull waits, which makes the server read the stream.
  */
 export async function pull(connection: NatsConnection, waits = false): Promise<Outcome> {
   // A message arrives with its original subject, which the library's shared inbox cannot match to the request.
