@@ -8,7 +8,7 @@ import {
 } from '../../harness/schedule/episodes/episode-syntax.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { nsPerMs } from '../../history/time-units.ts';
-import { entriesOf, hasDiskFaults } from '../space/site-schedules.ts';
+import { hasDiskFaults } from '../space/site-schedules.ts';
 
 export interface Listed<Entry = EpisodeEntry> {
   /** Its index in the whole list, which begins with the timed faults. */
@@ -19,32 +19,46 @@ export interface Listed<Entry = EpisodeEntry> {
   readonly entry: Entry;
 }
 
-export function listEntries(spec: TestSpec): readonly Listed[] {
-  const { faults = [], episodes = [] } = spec.schedule ?? {};
-  const timed = entriesOf(spec);
+type Placed = Omit<Listed, 'entry'>;
+
+export function placedTextsOf({ schedule }: TestSpec): readonly Placed[] {
+  const { faults = [], episodes = [] } = schedule ?? {};
   return [faults, ...episodes]
     .flatMap((texts, episode) => texts.map((text) => ({ episode, text })))
-    .map((each, position) => ({ ...each, position, entry: timed[position] ?? readEpisodeEntry(each.text, spec) }));
+    .map((each, position) => ({ ...each, position }));
 }
+
+export const parsed = (placed: Placed, spec: TestSpec): Listed => ({
+  ...placed,
+  entry: readEpisodeEntry(placed.text, spec),
+});
+
+export const listEntries = (spec: TestSpec): readonly Listed[] => placedTextsOf(spec).map((each) => parsed(each, spec));
 
 export const listFaults = (spec: TestSpec): readonly Listed<FaultEntry>[] =>
   listEntries(spec).filter((each): each is Listed<FaultEntry> => 'fault' in each.entry);
 
-/** Replaces each entry with the result of `change`, or removes it if that is undefined. Episodes may become empty. */
-export function withChangedEntries(spec: TestSpec, change: (listed: Listed) => EpisodeEntry | undefined): TestSpec {
+function withChangedTexts(spec: TestSpec, change: (placed: Placed) => string | undefined): TestSpec {
   const schedule = spec.schedule!;
   const faults: string[] = [];
   const episodes = schedule.episodes?.map((): string[] => []);
-  for (const listed of listEntries(spec)) {
-    const entry = change(listed);
-    const texts = episodes?.[listed.episode - 1] ?? faults;
-    if (entry !== undefined) texts.push(entry === listed.entry ? listed.text : writeEpisodeEntry(entry, spec));
+  for (const placed of placedTextsOf(spec)) {
+    const text = change(placed);
+    if (text !== undefined) (episodes?.[placed.episode - 1] ?? faults).push(text);
   }
   return { ...spec, schedule: { ...schedule, faults, ...(episodes && { episodes }) } };
 }
 
+/** Replaces each entry with the result of `change`, or removes it if that is undefined. Episodes may become empty. */
+export const withChangedEntries = (spec: TestSpec, change: (listed: Listed) => EpisodeEntry | undefined): TestSpec =>
+  withChangedTexts(spec, (placed) => {
+    const listed = parsed(placed, spec);
+    const entry = change(listed);
+    return entry === listed.entry ? listed.text : entry && writeEpisodeEntry(entry, spec);
+  });
+
 export const withEntry = (spec: TestSpec, position: number, entry: EpisodeEntry | undefined): TestSpec =>
-  withChangedEntries(spec, (each) => (each.position === position ? entry : each.entry));
+  withChangedTexts(spec, (each) => (each.position === position ? entry && writeEpisodeEntry(entry, spec) : each.text));
 
 /** Delays the entries that follow one in its episode, or among the timed faults, and the final heal. */
 export function withDelayAfter(spec: TestSpec, { position, episode }: Listed, delayMs: number): TestSpec {

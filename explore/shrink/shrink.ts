@@ -31,7 +31,7 @@ import type { Finding } from '../runs/job.ts';
 import { withoutFaults, withoutTargetOptions, withoutUnusedOptions } from '../space/settings.ts';
 import { bursts } from './bursts.ts';
 import type { RecordedSchedule } from './recorded-schedule.ts';
-import { listEntries, withDiskModelOf, withEntry } from './schedule-entries.ts';
+import { parsed, placedTextsOf, withDiskModelOf, withEntry } from './schedule-entries.ts';
 import { shorterSchedules } from './shorter-schedule.ts';
 import { actionsOf, fewestEpisodes, withActions } from './shrink-episodes.ts';
 import {
@@ -328,9 +328,9 @@ async function removeKindsOfSteps(finding: Finding, shrinker: Shrinker): Promise
 async function makeMilder(finding: Finding, shrinker: Shrinker): Promise<Finding> {
   let smallest = finding;
   // Positions count from the end, because an entry for the disk model may be added at the start.
-  for (let fromEnd = listEntries(finding.spec).length; fromEnd > 0 && !shrinker.isOver(); fromEnd--) {
+  for (let fromEnd = placedTextsOf(finding.spec).length; fromEnd > 0 && !shrinker.isOver(); fromEnd--) {
     const milder = (spec: TestSpec): readonly TestSpec[] => {
-      const { position, episode, entry } = listEntries(spec).at(-fromEnd)!;
+      const { position, episode, entry } = parsed(placedTextsOf(spec).at(-fromEnd)!, spec);
       const specs = milderEntries(entry).map((each) => withEntry(spec, position, each));
       return episode === 0 ? specs : specs.map((each) => withDiskModelOf(spec, each));
     };
