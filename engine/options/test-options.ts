@@ -403,6 +403,13 @@ const rows = {
     commands: ['test', 'bin', 'explore', 'races'],
     misuse: needsSimulatedPrograms,
   },
+  floodLimit: {
+    flags: '--flood-limit <calls>',
+    group: 'Target',
+    help: 'end a simulated run once a server that never pauses has made this many excess calls; 0 is no limit (default: 200000, or 0 with a schedule)',
+    commands: ['test', 'explore'],
+    misuse: needsSimulatedPrograms,
+  },
   startTime: {
     flags: '--start-time <date>',
     group: 'Target',

@@ -11,6 +11,7 @@ import { type Activity, addActivity } from '../../harness/results/activity.ts';
 import type { RunCost } from '../../harness/results/boot-plan.ts';
 import { type ErrorWithoutFault, kindOfError } from '../../harness/results/errors-without-faults.ts';
 import type { NativeTranscript, RunInput } from '../../harness/results/execution.ts';
+import { isFlood, withFloodLimit } from '../../harness/results/flood.ts';
 import type { ExecutableReport, FunctionRequest } from '../../harness/results/function-coverage.ts';
 import { GapTally } from '../../harness/results/gaps.ts';
 import type { Results } from '../../harness/results/results.ts';
@@ -258,18 +259,21 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
   let done = 0;
   let extensions = 0;
   for (let isOver = false; done < runs && !isOver && !(isShort && tally.isMostlyUnknown(done)); done++) {
-    const each = { ...spec, seed: spec.seed + done };
+    let each = { ...spec, seed: spec.seed + done };
     const twice = (before + done) % checkInterval === checkInterval - 1;
     const quickResult = done === 0 || twice ? undefined : quickRuns?.run(each.seed);
     if (quickResult !== undefined && quickResult.valid !== false) {
       tally.add(quickResult, spec.timeLimitMs);
       continue;
     }
-    const outcome = await attempt(each, collectsCoverage ? withCoverage : perform, twice, wanted?.isLimit === true);
+    const limited = wanted === undefined ? withFloodLimit(each) : each;
+    const outcome = await attempt(limited, collectsCoverage ? withCoverage : perform, twice, wanted?.isLimit === true);
+    // The limit changes no other run, so their commands do without it.
+    if ('results' in outcome && outcome.results.gaps?.some(isFlood)) each = limited;
     if ('results' in outcome) tally.addFullRun(each, outcome.results, outcome.overlaps);
     if ('results' in outcome) suspect ??= suspectOf(each, outcome.results);
     if ('results' in outcome && behaviour) recoveryMs = recoveryMsOf(outcome.results);
-    if ('abort' in outcome) tally.addAbort(outcome.abort);
+    if ('abort' in outcome) tally.addAbort({ ...outcome.abort, spec: each });
     isOver = 'abort' in outcome && wanted === undefined;
     const broken = 'results' in outcome ? invariantViolationOf(outcome.results, wanted?.isLimit) : undefined;
     const violation = wanted?.checker === 'invariants' ? broken : outcome.violation;

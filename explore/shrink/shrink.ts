@@ -484,8 +484,8 @@ const releaseOptions = [flagOf('programDir'), flagOf('image'), flagOf('dockerfil
 /** Without these options, a scenario would be checked by other rules. */
 const scenarioOptions = [flagOf('faultsUntil'), flagOf('failOnError'), flagOf('test')];
 
-/** Without these options, the simulator could not run the programs. */
-const simulatorOptions = [flagOf('supervised'), flagOf('yieldAt'), flagOf('startTime')];
+/** Without these options, the simulator could not run the programs, or would take too long. */
+const simulatorOptions = [flagOf('supervised'), flagOf('yieldAt'), flagOf('startTime'), flagOf('floodLimit')];
 
 const withoutOptions = (
   spec: TestSpec,

@@ -53,6 +53,7 @@ export const specOptionTypes = {
   bootSupervised: types.flag,
   supervised: types.flag,
   yieldAt: types.codeAddresses,
+  floodLimit: types.integer('a number of calls', 0, 1e12),
   startTime: types.instant,
   warmUpMs: types.duration(3600),
   formationMs: types.duration(3600),

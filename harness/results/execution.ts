@@ -14,6 +14,7 @@ import type { DatabaseOrigin } from '../systems/databases.ts';
 import type { Leak } from '../systems/native-leaks.ts';
 import type { Assertion } from './assertions.ts';
 import type { RunCost } from './boot-plan.ts';
+import type { Flood } from './flood.ts';
 import type { HalfOpenConnection } from './half-open.ts';
 import type { UnmodelledFeature } from './unmodelled.ts';
 
@@ -166,6 +167,8 @@ export interface NativeTranscript {
 export interface Execution {
   /** Present if the run never began, because a node failed while its copies were starting too. */
   readonly startFailure?: StartFailure;
+  /** Present if the run has ended early for this reason. @internal */
+  readonly flood?: Flood;
   /** Present for servers in the simulator. */
   readonly cost?: RunCost;
   /** The settings of language runtimes that the simulator added, by node. Absent if there are none. */

@@ -78,4 +78,5 @@ export function quoteLog(log: readonly string[], possessive = 'its', lengthMax =
 const briefLengthMax = 160;
 
 /** Like `quoteLog`, for a warning. */
-export const quoteLogBriefly = (log: readonly string[]): string => quoteLog(log, 'its', briefLengthMax);
+export const quoteLogBriefly = (log: readonly string[], possessive = 'its'): string =>
+  quoteLog(log, possessive, briefLengthMax);

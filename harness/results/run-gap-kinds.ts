@@ -73,6 +73,10 @@ export const runGapKinds = {
     reason: 'a check that the target declares could not be made',
     remedy: 'Run the test once in a way that allows this check.',
   },
+  flood: {
+    reason: 'the run ended early, because a node kept working without a pause, far beyond what its clients asked for',
+    remedy: 'Look for a loop that sends or retries without a backoff. To let the run finish, use --flood-limit 0.',
+  },
   'fault-not-fired': {
     reason: 'a scheduled fault had no effect, because its node was down or its trigger did not occur',
     remedy: 'The verdict does not cover it.',

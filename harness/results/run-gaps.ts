@@ -21,6 +21,7 @@ import { beginsFault, faultOpsOf } from '../spec/fault.ts';
 import { clientNodesOf } from '../systems/roles.ts';
 import type { ServerDefinition } from '../systems/server-definition.ts';
 import type { ExcusedExit, Execution, NodeExit } from './execution.ts';
+import { floodGapOf } from './flood.ts';
 import { quoteLogBriefly } from './log-tail.ts';
 import { isUnexplainedStart, retriedStartsOf } from './node-exits.ts';
 import { type RunGap, runGapKinds } from './run-gap-kinds.ts';
@@ -48,6 +49,7 @@ export function gapsOfRun(run: CheckedRun): readonly RunGap[] {
   const { test, execution } = run;
   if (execution.startFailure !== undefined) return [];
   return [
+    ...(execution.flood === undefined ? [] : [floodGapOf(execution.flood)]),
     ...(test.system.kind === 'server' ? serverGaps(run, test.system) : []),
     ...gapOf('excused-exit', (execution.excusedExits ?? []).map(ofExit)),
     ...skippedCheckGaps(run.skippedChecks),

@@ -19,6 +19,7 @@ import type { RecordedMessages } from '../recording/message-log.ts';
 import { checkAssertions } from '../results/assertions.ts';
 import { ErrorsWithoutFaults } from '../results/errors-without-faults.ts';
 import type { Execution, NativeTranscript, ProgramFailure, Quiescence } from '../results/execution.ts';
+import { withoutPrematureVerdicts } from '../results/flood.ts';
 import { quoteLog } from '../results/log-tail.ts';
 import { checkExits, withLastExit } from '../results/node-exits.ts';
 import { type Results, resultsOf } from '../results/results.ts';
@@ -263,6 +264,7 @@ function checkRun(test: Test, history: History, execution: Execution, interrupte
     const reason = `${verdicts.recovery.reason}; no op ever succeeded, so compare with a run without faults`;
     verdicts.recovery = { ...verdicts.recovery, ...(isBroken ? { reason } : { valid: 'unknown' }) };
   }
+  if (execution.flood !== undefined) return withoutPrematureVerdicts(verdicts, test, history);
   if (!interrupted) return verdicts;
   // An interrupted run had no chance to recover.
   if (verdicts.recovery?.valid === false) verdicts.recovery = { valid: 'unknown', reason: 'interrupted' };

@@ -147,6 +147,10 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
     return { process, type: 'info', value: { ...request, ...(outcome && { outcome }) } };
   }
 
+  lastLinesOf(id: string): readonly string[] {
+    return nodeIn(this.nodes, id).lastLines;
+  }
+
   // Callbacks from the nodes.
 
   readonly counted = (counts: ScenarioCounts): void => this.#observer.counted(counts);

@@ -351,9 +351,16 @@ export class SystemNodes implements Hosting {
     const recoveryMs = recoveryMsOf(this.#test.system);
     for (const exit of await this.#startRetries.permanentExits(this.#nodes, recoveryMs, this.#closing.signal))
       this.exits[this.exits.indexOf(exit)] = { ...exit, retry: { ...exit.retry!, isPermanent: true } };
+    return this.observedSoFar(this.#divergence ?? (await this.#compareReplicas()));
+  }
+
+  get #divergence(): Partial<Execution> | undefined {
+    return this.#episodeChecks.find(({ outcome }) => outcome === 'diverged')?.comparison;
+  }
+
+  /** Like `observed`, but sends no request, and does not wait. */
+  observedSoFar(comparison = this.#divergence ?? {}): Partial<Execution> {
     const nodeWarnings = [...(this.#firstStarts?.warnings ?? []), ...this.checkFiles()];
-    const divergence = this.#episodeChecks.find(({ outcome }) => outcome === 'diverged')?.comparison;
-    const comparison = divergence ?? (await this.#compareReplicas());
     const remarks = [...(comparison.remarks ?? []), ...describeFailedChecks(this.#episodeChecks)];
     const termPolls = this.#nodes
       .flatMap((node) => node.termPolls)

@@ -9,6 +9,7 @@ import { isSameViolation, type Violation, violationOf } from '../../../explore/r
 import { allEntriesOf } from '../../../explore/space/site-schedules.ts';
 import { isConfirmed } from '../../../harness/explanations/crash-window.ts';
 import { type ProgramStep, shortened } from '../../../harness/recording/program-steps.ts';
+import { isFlood } from '../../../harness/results/flood.ts';
 import type { Results } from '../../../harness/results/results.ts';
 import { skipsMore } from '../../../harness/results/skipped-checks.ts';
 import { unrecorded } from '../../../harness/run/memory-journal.ts';
@@ -36,8 +37,8 @@ const steppedRunOf = ({ history }: TestedRun, steps: readonly ProgramStep[]): St
  * A shrunk run is often too short for some of its checks, which makes its neighbours unknown. They pass if nothing is violated, and
  * the check that the original has failed was made in full.
  */
-function passes({ valid, checkers, skippedChecks }: Results, { checker }: Violation, original: Results): boolean {
-  if (skipsMore(skippedChecks, original.skippedChecks)) return false;
+function passes({ valid, checkers, skippedChecks, gaps }: Results, { checker }: Violation, original: Results): boolean {
+  if (skipsMore(skippedChecks, original.skippedChecks) || gaps?.some(isFlood)) return false;
   return valid !== false && checkers[checker]?.valid === true && checkers.run === undefined;
 }
 

@@ -9,6 +9,7 @@ import {
   SetUpFailed,
 } from '../../../../harness/diagnostics/failures.ts';
 import type { Execution, StartFailure } from '../../../../harness/results/execution.ts';
+import { floodLimitOf } from '../../../../harness/results/flood.ts';
 import { describeUnmodelled } from '../../../../harness/results/unmodelled.ts';
 import type { Completion, Session } from '../../../../harness/run/interfaces.ts';
 import { driveRealTime } from '../../../../harness/run/real-time-driver.ts';
@@ -36,6 +37,7 @@ import { driverTimeOf } from '../driver-time.ts';
 import { SimulatedStackNodes } from '../stacks/stack-nodes.ts';
 import { Boot } from './boot.ts';
 import { ClusterWatcher } from './cluster-watcher.ts';
+import { FloodMeter } from './flood-meter.ts';
 import { frozenNodesOf } from './frozen-nodes.ts';
 import { imitationWarnings } from './imitations.ts';
 import { intervenerOf } from './interventions.ts';
@@ -108,12 +110,14 @@ export async function runServers(session: Session, system: ServerDefinition, wor
       journal.record(op);
     };
     const untilThawed = (node: string) => world.stateOf(frozenNodesOf).untilThawed(node);
+    const meter = audit === undefined ? floodMeterOf(test, system, world, cluster) : undefined;
     const driven = await withAudit({ test, signal, untilThawed }, audit, hosting.namedNodes, observer, (onOp) => {
       observer.begin();
       world.historyStartNs = world.now;
       if (driver === undefined) traffic.begin(test.nodeIds, journal.messagesFromMs);
+      const decider = session.begin(cluster);
       return driveRealTime({
-        decider: session.begin(cluster),
+        decider: meter?.watch(decider) ?? decider,
         journal: { ...journal, record },
         signal,
         ...driverTimeOf(world),
@@ -128,7 +132,8 @@ export async function runServers(session: Session, system: ServerDefinition, wor
       });
     });
     const holds = hosting.holds.conclude();
-    const { remarks = [], ...hosted } = await hosting.observed();
+    const flood = meter?.flood;
+    const { remarks = [], ...hosted } = flood ? { ...hosting.observedSoFar(), flood } : await hosting.observed();
     cluster.check();
     const images = world.stateOf(imageDigestsOf);
     return {
@@ -158,6 +163,20 @@ export async function runServers(session: Session, system: ServerDefinition, wor
     traffic.recorder?.stop();
     cluster.stop();
   }
+}
+
+/** The work of an application cannot be compared with its ops, because a scenario or a test command may do any amount of it. */
+function floodMeterOf(
+  { spec, scenario, driver, nodeIds }: DrivenTest,
+  { stack, clusterFile }: ServerDefinition,
+  world: World,
+  cluster: PodCluster,
+): FloodMeter | undefined {
+  const limit = floodLimitOf(spec);
+  const isApplication = (scenario ?? driver) !== undefined || (stack !== undefined && clusterFile === undefined);
+  if (limit === 0 || isApplication) return undefined;
+  const logOf = (node: string): readonly string[] => cluster.lastLinesOf(node);
+  return new FloodMeter(world, { nodeIds, logOf, wake: () => cluster.triggers.react() }, limit);
 }
 
 /** Starts the nodes. A failure gets hints from the simulated network, and is thrown unless a copy of the node may have caused it. */
