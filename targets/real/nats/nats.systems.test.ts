@@ -11,7 +11,7 @@ import { reachAmong } from '../../../harness/systems/reach.ts';
 import type { Endpoint, SystemClient } from '../../../harness/systems/server-definition.ts';
 import { freePorts } from '../../../runtime/real/loopback/free-ports.ts';
 import { stopProcess } from '../../../runtime/testing/stop-process.ts';
-import { clientPort } from './client.ts';
+import { clientPort, connect } from './client.ts';
 import { monitoringPort } from './monitoring.ts';
 import { nats } from './system.ts';
 
@@ -78,6 +78,21 @@ describe.skipIf(!isInstalled)('nats clients', () => {
     const delivered = [];
     while (delivered.at(-1) !== null) delivered.push((await invoke('dequeue')).value);
     expect(delivered).toContain('job');
+  });
+
+  test('dequeue the messages that failed deliveries have hidden from the counter of 2.10.23', async () => {
+    const invoke = open('work-queue');
+    const jobs = Array.from({ length: 20 }, (_, i) => i);
+    for (const job of jobs) await invoke('enqueue', job);
+    // The subscriber leaves after the first message of its batch.
+    const connection = await connect(endpoint);
+    const subject = '$JS.API.CONSUMER.MSG.NEXT.ftest.workers';
+    const first = await connection.request(subject, '{"batch":10}', { timeout: 5000, noMux: true });
+    first.respond('+ACK');
+    await connection.drain();
+    const delivered = [first.json()];
+    while (delivered.at(-1) !== null) delivered.push((await invoke('dequeue')).value ?? null);
+    expect(delivered).toEqual(expect.arrayContaining(jobs));
   });
 
   test('quote the replies that show a missing message', async () => {
