@@ -2,8 +2,10 @@
 
 import {
   type EpisodeEntry,
+  episodesOf,
   type FaultEntry,
   readEpisodeEntry,
+  withEpisodes,
   writeEpisodeEntry,
 } from '../../harness/schedule/episodes/episode-syntax.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
@@ -72,6 +74,22 @@ export function withDelayAfter(spec: TestSpec, { position, episode }: Listed, de
 /** The disk model changes the timing and the I/O sites, so a spec that has lost its last disk fault gets a harmless one. */
 export function withDiskModelOf(original: TestSpec, changed: TestSpec): TestSpec {
   if (!hasDiskFaults(original) || hasDiskFaults(changed)) return changed;
-  const schedule = changed.schedule!;
-  return { ...changed, schedule: { ...schedule, faults: ['at 0 s restore-disks', ...schedule.faults] } };
+  const fault = { f: 'restore-disks' } as const;
+  const episodes = episodesOf(changed);
+  const last = episodes.at(-1);
+  if (last === undefined) {
+    const faults = [writeEpisodeEntry({ at: 0, fault }, changed), ...changed.schedule!.faults];
+    return { ...changed, schedule: { ...changed.schedule!, faults } };
+  }
+  // Any fault stops the clock of an episode for a moment, so this one follows all others.
+  const index = last.filter((entry) => !('end' in entry)).length;
+  return withEpisodes(changed, episodes.with(-1, last.toSpliced(index, 0, { at: last.at(-1)?.at ?? 0, fault })));
+}
+
+/** Returns the spec without that harmless fault, if it needs the disk model for no other. */
+export function withoutDiskModel(spec: TestSpec): readonly TestSpec[] {
+  const rest = withChangedEntries(spec, ({ entry }) =>
+    'fault' in entry && entry.fault.f === 'restore-disks' ? undefined : entry,
+  );
+  return hasDiskFaults(spec) && !hasDiskFaults(rest) ? [rest] : [];
 }

@@ -61,8 +61,7 @@ test('a run loses clients, ops, and the episode that only turned on the disk mod
   expect(await shrunk(fails, [episodeOf('n3'), ['at 0 s restore-disks']])).toMatchObject({
     concurrency: 2,
     schedule: {
-      faults: ['at 0 s restore-disks'],
-      episodes: [['at 0 s send 2 ops', 'at 0.2 s kill n3', 'at 1 s start all', 'at 1 s end']],
+      episodes: [['at 0 s send 2 ops', 'at 0.2 s kill n3', 'at 1 s start all', 'at 1 s restore-disks', 'at 1 s end']],
     },
   });
 });

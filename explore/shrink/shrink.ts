@@ -31,7 +31,7 @@ import type { Finding } from '../runs/job.ts';
 import { withoutFaults, withoutTargetOptions, withoutUnusedOptions } from '../space/settings.ts';
 import { bursts } from './bursts.ts';
 import type { RecordedSchedule } from './recorded-schedule.ts';
-import { parsed, placedTextsOf, withDiskModelOf, withEntry } from './schedule-entries.ts';
+import { parsed, placedTextsOf, withDiskModelOf, withEntry, withoutDiskModel } from './schedule-entries.ts';
 import { shorterSchedules } from './shorter-schedule.ts';
 import { actionsOf, fewestEpisodes, withActions } from './shrink-episodes.ts';
 import {
@@ -327,10 +327,9 @@ async function removeKindsOfSteps(finding: Finding, shrinker: Shrinker): Promise
 /** Replaces each fault, burst, and step with its mildest form that keeps the violation. */
 async function makeMilder(finding: Finding, shrinker: Shrinker): Promise<Finding> {
   let smallest = finding;
-  // Positions count from the end, because an entry for the disk model may be added at the start.
-  for (let fromEnd = placedTextsOf(finding.spec).length; fromEnd > 0 && !shrinker.isOver(); fromEnd--) {
+  for (let position = 0; position < placedTextsOf(smallest.spec).length && !shrinker.isOver(); position++) {
     const milder = (spec: TestSpec): readonly TestSpec[] => {
-      const { position, episode, entry } = parsed(placedTextsOf(spec).at(-fromEnd)!, spec);
+      const { episode, entry } = parsed(placedTextsOf(spec)[position]!, spec);
       const specs = milderEntries(entry).map((each) => withEntry(spec, position, each));
       return episode === 0 ? specs : specs.map((each) => withDiskModelOf(spec, each));
     };
@@ -398,7 +397,8 @@ function withList(spec: TestSpec, list: TextList, items: readonly string[]): Tes
 function smallerRuns(spec: TestSpec, shrinker: Shrinker): readonly TestSpec[] {
   const { timeLimitMs, rate, schedule } = spec;
   if (schedule?.ops !== undefined) return [...smallerSchedules(spec, schedule.ops), ...withoutOptions(spec, shrinker)];
-  if (schedule?.episodes !== undefined) return [...fewerClients(spec), ...withoutOptions(spec, shrinker)];
+  if (schedule?.episodes !== undefined)
+    return [...fewerClients(spec), ...withoutDiskModel(spec), ...withoutOptions(spec, shrinker)];
   const shorter = (ms: number): TestSpec => ({
     ...spec,
     timeLimitMs: ms,
