@@ -28,6 +28,8 @@ export interface Bug {
   readonly atStart?: string;
   /** Set if a second restart repairs the damage. */
   readonly isRepairedByRestart?: true;
+  /** The most writes before the crash, if the bug loses only one old key, which sampled final reads would miss. */
+  readonly writesMax?: number;
   /** Set if ext4 hides the bug. */
   readonly diskModel?: 'xfs';
 }
@@ -77,6 +79,7 @@ const table = {
     phase: 'rotation',
     layout: 'segments',
     settings: { inBackground: false },
+    writesMax: 600,
     crashes: [cutPower('create SEGMENT', 2)],
   },
   'truncated-before-archive': {

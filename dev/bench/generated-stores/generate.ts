@@ -70,7 +70,7 @@ function chooseThreshold(bug: Bug, unit: Settings['unit'], mergeEvery: number, r
     random.pick(choices.filter((choice) => choice * cycles <= total));
   if (unit === 'seconds') return upTo(64, [2, 5, 10, 15, 30, 60]);
   // A checkpoint of key files blocks the store for one sync per key.
-  const writesMax = bug.layout === 'key-files' ? 300 : 4000;
+  const writesMax = bug.writesMax ?? (bug.layout === 'key-files' ? 300 : 4000);
   if (unit === 'bytes') return upTo(writesMax * recordBytes, [512, 1024, 4096, 8192, 16_384, 32_768]);
   return upTo(writesMax, [20, 50, 100, 200, 256, 500, 1000, 2000, 3000]);
 }
