@@ -114,15 +114,17 @@ test.each(
   Object.keys(programs).flatMap((program) => [
     [program, 'kill n1 on io:unlink /data/journal', 1],
     [program, 'kill n1 on io:unlink journal', 1],
+    // The removal follows this sync at once, and must not slip in before the crash.
+    [program, 'kill n1 on io:fsync /data/table.new', 0],
     [program, 'kill n1 skip 1 on io:rename', 0],
   ]),
 )('with %s, "%s" fires', async (program, fault, expected) => {
-  writeFileSync(join(cwd, 'crash.yaml'), `ftest-schedule: 1\nfaults: ["at 0 s ${fault}"]\n`);
+  writeFileSync(join(cwd, 'crash.yaml'), `ftest-schedule: 1\nfaults: ["at 0 s restore-disks", "at 0 s ${fault}"]\n`);
   const command =
     'test --schedule crash.yaml --runtime sim --rate 100 --reads 0 --time-limit 1 --load-until 0.8 --json';
   const { stdout, stderr, code } = await ftest(program, 'load', command);
   expect(code, stdout + stderr).toBe(expected);
   const { faults, stats } = JSON.parse(stdout);
   expect(faults.kill).toBe(1);
-  expect(stats.ok).toBeGreaterThan(expected === 0 ? 59 : 29);
+  expect(stats.ok).toBeGreaterThan(fault.includes('skip') ? 59 : 29);
 });

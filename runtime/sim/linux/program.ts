@@ -208,6 +208,10 @@ export class NativeProgram extends Incarnation implements Supervised {
   #stalledIfAsked(outcome: Outcome): Outcome {
     const stalls = this.#stallsAfterCall;
     this.#stallsAfterCall = false;
-    return stalls && typeof outcome === 'number' ? { result: outcome, delayNs: stallNs } : outcome;
+    if (!stalls) return outcome;
+    if (typeof outcome === 'number') return { result: outcome, delayNs: stallNs };
+    // A sync that has already waited for the disk would return at once.
+    const isComplete = typeof outcome === 'object' && 'result' in outcome;
+    return isComplete ? { ...outcome, delayNs: Math.max(outcome.delayNs, stallNs) } : outcome;
   }
 }
