@@ -151,10 +151,11 @@ test('runs with many slow restarts wait until the search has made plain ones', (
 });
 
 test.each([
-  [{}, 1],
-  [{ n1: 100 }, 12],
-])('with the Node.js programs %j, %i runs measure their lines', (nodejsStarts, count) => {
-  const runs = search({ ...systems['slow starts'], nodejsStarts }, { rounds: 1 });
+  ['slow starts', {}, 1],
+  ['frequent heartbeats', {}, 1],
+  ['slow starts', { n1: 100 }, 12],
+])('with %s and the Node.js programs %j, %i runs measure their lines', (name, nodejsStarts, count) => {
+  const runs = search({ ...systems[name], nodejsStarts }, { rounds: 1 });
   expect(runs.filter(({ skipsLines }) => !skipsLines)).toHaveLength(count);
 });
 

@@ -22,6 +22,7 @@ import { progressSlots, type Reply, type Request, type WorkerSettings } from './
 interface Simulator {
   readonly worker: Worker;
   readonly progress: Int32Array;
+  measuresLines?: Reply['measuresLines'];
 }
 
 /**
@@ -43,11 +44,8 @@ function usesScript(spec: TestSpec): boolean {
   return !isDriven(spec) && others.every((each) => each === undefined) && process.env.FTEST_DEBUG !== '1';
 }
 
-/**
- * A worker loads its config file once, which may read the worker's copy of the environment. It must enable coverage
- * before it compiles any of the program.
- */
-function reuseKeyOf({ test: { spec }, journal }: Session): string {
+/** A worker loads its config file once, which may read the worker's copy of the environment. */
+function reuseKeyOf(spec: TestSpec): string {
   const configModifiedMs = spec.config && statSync(spec.config, { throwIfNoEntry: false })?.mtimeMs;
   return JSON.stringify([
     process.cwd(),
@@ -55,14 +53,14 @@ function reuseKeyOf({ test: { spec }, journal }: Session): string {
     spec.config,
     configModifiedMs,
     sharedInputs().revision,
-    journal.covered !== undefined,
     usesScript(spec),
   ]);
 }
 
-function acquireSimulator(key: string, spec: TestSpec): Simulator {
+/** A worker must enable coverage before it compiles any of a program, and cannot disable it. */
+function acquireSimulator(key: string, spec: TestSpec, wantsLines: boolean): Simulator {
   for (const [simulator, entry] of idle) {
-    if (entry.key !== key || simulator.worker.threadId === -1) continue;
+    if (entry.key !== key || simulator.worker.threadId === -1 || simulator.measuresLines === !wantsLines) continue;
     clearTimeout(entry.expiry);
     idle.delete(simulator);
     return simulator;
@@ -89,8 +87,8 @@ function startSimulator(spec: TestSpec): Simulator {
 }
 
 export async function executeInWorker(session: Session): Promise<Execution> {
-  const key = reuseKeyOf(session);
-  const simulator = acquireSimulator(key, session.test.spec);
+  const key = reuseKeyOf(session.test.spec);
+  const simulator = acquireSimulator(key, session.test.spec, session.journal.covered !== undefined);
   busy.set(simulator, key);
   const finalReply = await lastReplyOf(simulator, session)
     .catch(async (error: unknown) => {
@@ -98,6 +96,7 @@ export async function executeInWorker(session: Session): Promise<Execution> {
       throw error;
     })
     .finally(() => busy.delete(simulator));
+  simulator.measuresLines = finalReply.measuresLines;
   releaseSimulator(simulator, key);
   if (finalReply.error !== undefined) throw unpackError(finalReply.error);
   return finalReply.execution as Execution;

@@ -42,6 +42,8 @@ export interface Reply {
   /** The last reply has one of these two. */
   readonly execution?: Execution;
   readonly error?: PackedError;
+  /** Undefined until the thread has loaded any of the user's modules. From then on it measures lines in all runs, or in none. */
+  readonly measuresLines?: boolean | undefined;
   readonly covered?: LineCoverage | undefined;
   readonly executables?: readonly ExecutableReport[] | undefined;
 }

@@ -27,6 +27,7 @@ let interruption = new AbortController();
 const entries: Entry[] = [];
 let sentAtMs = 0;
 let coverage: CodeCoverage | undefined;
+let measuresLines: Reply['measuresLines'];
 
 function send(finalFields?: Omit<Reply, 'entries' | 'secrets'>): void {
   sentAtMs = performance.now();
@@ -37,6 +38,7 @@ async function execute({
   spec,
   messagesFromMs,
   imageFolder,
+  covers,
   functions,
   explains,
   recordsSites,
@@ -72,6 +74,11 @@ async function execute({
         progress[progressSlots.count] = (progress[progressSlots.count] as number) + 1;
         progress[progressSlots.node] = test.nodeIds.indexOf(machine.id);
       },
+      // Measuring lines slows down the simulator itself, so it begins only when there may be some to measure.
+      loadingModules() {
+        if (covers) coverage ??= new CodeCoverage();
+        measuresLines = coverage !== undefined;
+      },
       afterBatch() {
         if (performance.now() - sentAtMs >= sendEveryMs) send();
       },
@@ -81,7 +88,11 @@ async function execute({
   return log === undefined ? execution : { ...execution, messages: { ...log, places: log.places, types: log.types } };
 }
 
-const takeCoverage = ({ covers, functions }: Exclude<Request, string>): Pick<Reply, 'covered' | 'executables'> => ({
+const takeCoverage = ({
+  covers,
+  functions,
+}: Exclude<Request, string>): Pick<Reply, 'measuresLines' | 'covered' | 'executables'> => ({
+  measuresLines,
   covered: coverage?.take(covers),
   executables: functions && functionTrackerOf(functions.searchId).takeReports(functions.knownDigests),
 });
@@ -92,7 +103,6 @@ export function serve(beforeLastReply = (): void => {}): void {
     if (request === 'interrupt') return interruption.abort();
     interruption = new AbortController();
     try {
-      if (request.covers) coverage ??= new CodeCoverage();
       const execution = await execute(request);
       beforeLastReply();
       send({ execution, ...takeCoverage(request) });

@@ -32,6 +32,7 @@ export class SharedBoots {
   #series: Series | undefined;
   #costs: CostModel | undefined;
   #hasNodejs = false;
+  #hasNative = false;
 
   constructor(space: SearchSpace) {
     this.#space = space;
@@ -51,9 +52,9 @@ export class SharedBoots {
     return this.#hasNodejs;
   }
 
-  /** Whether runs start from checkpoints, and none of their programs is in the simulator for Node.js. */
+  /** Whether it is known that no program is in the simulator for Node.js. */
   get areAllNative(): boolean {
-    return this.#plan !== undefined && (this.#plan.bootSupervised === true || !this.#hasNodejs);
+    return this.#plan?.bootSupervised === true || (this.#hasNative && !this.#hasNodejs);
   }
 
   /** Undefined until a run from a checkpoint has worked. */
@@ -66,6 +67,7 @@ export class SharedBoots {
     const { cost } = report;
     const { workload } = spec;
     this.#hasNodejs ||= Object.keys(cost?.nodejsStarts ?? {}).length > 0;
+    this.#hasNative ||= Object.keys(cost?.nativeStarts ?? {}).length > 0;
     if (cost !== undefined && !this.#fixedPrepares.has(workload))
       this.#fixedPrepares.set(workload, cost.hasFixedPrepare === true);
     if (this.#stage === 'first run') {

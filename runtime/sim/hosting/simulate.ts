@@ -26,7 +26,7 @@ import { saveSharedObjects } from '../nodejs/programs/shared-objects.ts';
 import { InputRecorder } from './run-inputs.ts';
 
 /** Callbacks for the thread that supervises a simulation. */
-export type Supervision = Partial<Pick<WorldObserver, 'progressed' | 'afterBatch' | 'issuing'>>;
+export type Supervision = Partial<Pick<WorldObserver, 'progressed' | 'afterBatch' | 'issuing' | 'loadingModules'>>;
 
 /** The simulations of a thread run one at a time, because they share its globals. */
 let previousSimulation: Promise<unknown> = Promise.resolve();
@@ -35,7 +35,7 @@ let previousSimulation: Promise<unknown> = Promise.resolve();
 export function simulate<Result>(
   seed: number,
   main: (world: World) => Promise<Result>,
-  { progressed = () => {}, afterBatch = () => {}, issuing }: Supervision = {},
+  { progressed = () => {}, afterBatch = () => {}, issuing, loadingModules }: Supervision = {},
 ): Promise<Result> {
   const result = previousSimulation.then(async () => {
     install();
@@ -51,6 +51,7 @@ export function simulate<Result>(
       afterEvent: unlistTimeouts,
       afterBatch: betweenBatches,
       issuing,
+      loadingModules,
     });
     const undos = [isolateGlobals(), observeResources(), saveSharedObjects(), optimizeAsUsual];
     try {

@@ -30,6 +30,8 @@ export interface WorldObserver {
   readonly drain?: (() => void) | undefined;
   /** Called outside the simulation, after each batch of events. */
   afterBatch(): void;
+  /** Called outside the simulation, before a Node.js program or a config file is loaded. */
+  readonly loadingModules?: (() => void) | undefined;
   /** Called whenever a line of the user's code starts some work, if steps are recorded. See `ProgramStep.issue`. */
   readonly issuing?: ((issue: string) => void) | undefined;
 }

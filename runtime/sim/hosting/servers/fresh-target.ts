@@ -8,6 +8,7 @@ import type { Workload } from '../../../../harness/parts/test-parts.ts';
 import type { ServerDefinition } from '../../../../harness/systems/server-definition.ts';
 import { withKind } from '../../../../harness/systems/target-kind.ts';
 import { escapeRule } from '../../machine/escapes.ts';
+import { runAs } from '../../machine/running.ts';
 import type { World } from '../../machine/world.ts';
 import { loadBuiltin } from '../../nodejs/programs/builtins.ts';
 import { Modules } from '../../nodejs/programs/modules.ts';
@@ -19,11 +20,13 @@ import { Modules } from '../../nodejs/programs/modules.ts';
  * @param ftest The module that imports of 'ftest' yield.
  */
 export async function freshTarget(
-  { harness }: World,
+  { harness, observer }: World,
   config: string,
   { system: { name }, spec }: Test,
   ftest: unknown,
 ): Promise<{ readonly system?: ServerDefinition; readonly scenario?: Test['scenario'] }> {
+  // A program may share a module with the config file.
+  runAs(undefined, () => observer.loadingModules?.());
   const modules = new Modules(harness, (id) => (id === 'ftest' ? ftest : loadBuiltin(id)), { name: 'jiti' });
   const rule = harness.stateOf(escapeRule);
   rule.isTolerated = true;

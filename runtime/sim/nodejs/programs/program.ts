@@ -4,6 +4,7 @@ import { constants } from 'node:os';
 import { inspect } from 'node:util';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import { Incarnation, type Machine } from '../../machine/incarnation.ts';
+import { runAs } from '../../machine/running.ts';
 import { withoutSimulatorFrames } from '../../machine/stack-traces.ts';
 import type { Streams } from '../../machine/streams.ts';
 import { hasActiveTimer } from '../private/timers.ts';
@@ -56,6 +57,7 @@ export class Program extends Incarnation {
   constructor(machine: Machine, launch: Launch) {
     super(machine);
     machine.world.optimization.noteNodeProgram();
+    runAs(undefined, () => machine.world.observer.loadingModules?.());
     this.launch = launch;
     this.cwd = launch.cwd;
     this.onError = (error, promise) => this.#handleError(error, promise);
