@@ -159,6 +159,15 @@ test.each([
   expect(runs.filter(({ skipsLines }) => !skipsLines)).toHaveLength(count);
 });
 
+test('only Go programs get --gomaxprocs, once the first run has shown them', () => {
+  const system = systems['frequent heartbeats'];
+  const change = (job) => ({ cost: { ...reportOf(job, system).cost, hasGoProgram: true } });
+  const choicesOf = (runs) => runs.map(({ spec }) => specOptions(spec).gomaxprocs);
+  const [first, ...later] = choicesOf(search(system, { rounds: 2, change }));
+  expect([first, later]).toEqual([undefined, expect.arrayContaining([1])]);
+  expect(choicesOf(search(system, { rounds: 2 }))).not.toContain(1);
+});
+
 test('a single server keeps its time for power failures during syncs', () => {
   const runs = search(systems['frequent heartbeats'], { rounds: 5, space: { workloads: ['register', 'set'] } });
   expect(runs.find(({ spec }) => spec.nodes === 1).spec).toMatchObject({

@@ -410,6 +410,13 @@ const rows = {
     commands: ['test', 'explore'],
     misuse: needsSimulatedPrograms,
   },
+  gomaxprocs: {
+    flags: '--gomaxprocs <n>',
+    group: 'Target',
+    help: 'the GOMAXPROCS of simulated Go programs that do not set it; a search chooses 1 for most runs, which is faster',
+    commands: ['test', 'explore'],
+    misuse: needsSimulatedPrograms,
+  },
   startTime: {
     flags: '--start-time <date>',
     group: 'Target',

@@ -9,6 +9,7 @@ import { whyLoadIsFixed } from '../space/fixed-load.ts';
 import type { SearchSpace } from '../space/settings.ts';
 import { ClusterPace } from './cluster-pace.ts';
 import { FaultPeriods } from './fault-periods.ts';
+import { withOneGoProcessor } from './go-processors.ts';
 import { SharedBoots } from './shared-boots.ts';
 import { withCommonSize } from './trimming.ts';
 import { WarmUp } from './warm-up.ts';
@@ -28,6 +29,7 @@ export class RunStarts {
   readonly #random: Random;
   readonly #warmUp = new WarmUp();
   #presetRuns = 0;
+  #hasGoProgram = false;
 
   constructor(space: SearchSpace, corpus: Corpus, random: Random) {
     this.boots = new SharedBoots(space);
@@ -59,7 +61,7 @@ export class RunStarts {
 
   /** Lets a run wait until the nodes serve, and unless it is early, until they have formed a cluster. */
   afterWaits(spec: TestSpec, isEarly = false): TestSpec {
-    const warm = this.#warmUp.appliedTo(spec);
+    const warm = this.#warmUp.appliedTo(this.#hasGoProgram ? withOneGoProcessor(spec) : spec);
     return this.formationMs === 0 ? warm : withOptions(warm, { formationMs: isEarly ? undefined : this.formationMs });
   }
 
@@ -77,6 +79,7 @@ export class RunStarts {
 
   record(job: Job, report: JobReport): void {
     const { spec, situation } = job;
+    this.#hasGoProgram ||= report.cost?.hasGoProgram === true;
     // Their loads say nothing about an ordinary run.
     if (situation !== undefined || spec.schedule?.episodes !== undefined) return;
     this.periods?.record(spec, report);

@@ -54,6 +54,7 @@ export const specOptionTypes = {
   supervised: types.flag,
   yieldAt: types.codeAddresses,
   floodLimit: types.integer('a number of calls', 0, 1e12),
+  gomaxprocs: types.integer('a number of processors', 1, 256),
   startTime: types.instant,
   warmUpMs: types.duration(3600),
   formationMs: types.duration(3600),

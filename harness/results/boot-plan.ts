@@ -22,6 +22,8 @@ export interface RunCost {
   readonly shared?: number;
   /** Whether the scenario began with `prepare`, and did not use `random` until that had ended. */
   readonly hasFixedPrepare?: boolean;
+  /** Whether `--gomaxprocs` applies to one of the programs. */
+  readonly hasGoProgram?: boolean;
 }
 
 export const sourceFileCost = 15;

@@ -8,6 +8,7 @@ import type { Journal, Session } from '../../../harness/run/interfaces.ts';
 import { optimizeAsUsual, optimizeFor } from '../../../harness/support/optimizer.ts';
 import { LineSplitter } from '../../host/wire.ts';
 import { BootAgain } from '../linux/checkpoint/shared-boot.ts';
+import { goProcessorsOf } from '../linux/go-processors.ts';
 import { type Kernels, kernelsOf } from '../linux/kernel.ts';
 import { runtimeDefaultsOf } from '../linux/runtime-defaults.ts';
 import { transcriptOf } from '../linux/transcript.ts';
@@ -106,6 +107,7 @@ export async function simulateSession(
     world.wallClock.startMs = startMsOf(session.test.spec);
     kernels = world.stateOf(kernelsOf);
     kernels.yieldPoints = specOptions(session.test.spec).yieldAt;
+    world.stateOf(goProcessorsOf).count = specOptions(session.test.spec).gomaxprocs;
     const controller = new AbortController();
     interrupt = () => {
       interrupt = undefined;

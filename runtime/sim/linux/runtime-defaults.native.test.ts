@@ -1,7 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { findProgram } from '../../installed.ts';
 import { runAs } from '../machine/running.ts';
+import { goProcessorsOf } from './go-processors.ts';
 import { nativeLaunchOf } from './launch.ts';
 import { NativeProgram } from './program.ts';
 import { linkExistingBytecode, pythonCacheFor } from './python-cache.ts';
@@ -49,6 +51,24 @@ async function outputOf(command) {
   });
   return printed;
 }
+
+test.runIf(hasSupervisor && process.arch === 'x64' && findProgram('etcd')).for([
+  [['etcd'], {}, 1, '1'],
+  [['sh', '-c', 'exec env NAME=n1 etcd --name "$NAME" > log'], {}, 1, '1'],
+  [['sh', '-c', 'cd /tmp\nexec etcd'], {}, 3, '3'],
+  [['etcd'], {}, undefined, undefined],
+  [['etcd'], { GOMAXPROCS: '4' }, 1, '4'],
+  [['sh', '-c', 'GOMAXPROCS=4 etcd'], {}, 1, undefined],
+  [['sh', '-c', 'exec cat etcd'], {}, 1, undefined],
+  [['cat'], {}, 1, undefined],
+])('%j with %j and --gomaxprocs %s gets the variable %s', async ([command, environment, count, expected]) => {
+  const { result } = await onMachines(1, async (addMachine, world) => {
+    world.stateOf(goProcessorsOf).count = count;
+    const { disk } = addMachine();
+    return runAs(undefined, () => nativeLaunchOf(disk, { command, environment }));
+  });
+  expect(result.env.GOMAXPROCS).toBe(expected);
+});
 
 const code = 'console.log(%IsConcurrentRecompilationSupported(), process.execArgv[0])';
 

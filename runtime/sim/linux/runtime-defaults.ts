@@ -11,6 +11,7 @@ import type { Machine } from '../machine/incarnation.ts';
 import { readFileSync, statOf, taped } from './checkpoint/taped-files.ts';
 import { HostRoot } from './files/host-root.ts';
 import type { RootFolder } from './files/root-folder.ts';
+import { goProcessorsOf, startsGo } from './go-processors.ts';
 import type { Kernel } from './kernel.ts';
 import type { NativeLaunch } from './program.ts';
 import { pythonCacheFor } from './python-cache.ts';
@@ -109,6 +110,14 @@ export function withRuntimeDefaults(
     if (next === undefined) continue;
     changed = next;
     settings.push(setting, ...implied);
+  }
+  if (!choices.includes('GOMAXPROCS') && startsGo(launch, root, isShell ? [...args, script] : [])) {
+    const processors = machine.world.stateOf(goProcessorsOf);
+    processors.isAdjustable = true;
+    if (processors.count !== undefined) {
+      settings.push(`GOMAXPROCS=${processors.count}`);
+      changed = withVariable(changed, settings.at(-1)!);
+    }
   }
   const recorded = machine.world.stateOf(runtimeDefaultsOf);
   if (settings.length > 0) recorded.set(machine.id, [...new Set([...(recorded.get(machine.id) ?? []), ...settings])]);

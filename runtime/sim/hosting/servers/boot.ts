@@ -10,6 +10,7 @@ import { isFaultOp } from '../../../../harness/spec/fault.ts';
 import type { Op } from '../../../../history/op.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import { statOf } from '../../../disk/file-tree.ts';
+import { goProcessorsOf } from '../../linux/go-processors.ts';
 import { branchKernels, type Kernels, kernelsOf, passCheckpoint } from '../../linux/kernel.ts';
 import { runAs } from '../../machine/running.ts';
 import { loadedFiles } from '../../machine/stack-traces.ts';
@@ -50,7 +51,9 @@ export class Boot {
   }
 
   get cost(): RunCost {
-    return { ...this.#startCosts, nativeTotal: this.#kernels.all.reduce((sum, { work }) => sum + work, 0) };
+    const nativeTotal = this.#kernels.all.reduce((sum, { work }) => sum + work, 0);
+    const hasGoProgram = this.#world.stateOf(goProcessorsOf).isAdjustable;
+    return { ...this.#startCosts, nativeTotal, ...(hasGoProgram && { hasGoProgram }) };
   }
 
   /**

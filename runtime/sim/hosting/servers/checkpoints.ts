@@ -29,6 +29,7 @@ function keysOf({ test, journal }: Session, driven: DrivenBoot | undefined): rea
     tls,
     isSupervised(spec),
     specOptions(spec).yieldAt,
+    specOptions(spec).gomaxprocs,
     specOptions(spec).startTime,
     warmUpMs,
     specOptions(spec).formationMs,
