@@ -47,6 +47,14 @@ static void unpin(pid_t simulator) {
   reservation = -1;
 }
 
+/*
+ * Keeps this process and its descendants from preempting the thread that wakes them. The simulator is about to wait when it sends a
+ * command. If it were preempted, it would need two further context switches only to begin that wait.
+ */
+void defer_to_wakers(void) {
+  if (sched_getscheduler(0) == SCHED_OTHER) sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
+}
+
 /* Must be called before the launcher enters its user namespace, from where it could not move the simulator's thread. */
 void start_pinning_process(void) {
   int ends[2];

@@ -59,6 +59,7 @@ int main(int count, char **arguments) {
   if (count == 4 && strcmp(arguments[1], "--image-folder") == 0) hold_image_folder(arguments[2], arguments[3]);
   int channel = open_channel();
   limit_descriptors();
+  defer_to_wakers();
   start_pinning_process();
   enter_namespaces();
   for (;;) {

@@ -184,6 +184,7 @@ typedef void handler(struct thread *thread);
 
 /* affinity.c */
 void share_processor(pid_t simulator);
+void defer_to_wakers(void);
 void start_pinning_process(void);
 
 /* breakpoints.c */

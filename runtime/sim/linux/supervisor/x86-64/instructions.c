@@ -71,11 +71,13 @@ enum leak leak_of_processor(void) {
 }
 
 /*
- * Makes CPUID fault in the supervisor, as it does in the programs. Otherwise the kernel would write a model-specific register at
- * each switch between them, which in a virtual machine takes a third of the time of a stop.
+ * Makes CPUID and RDTSC fault in the supervisor, as they do in the programs. Otherwise the kernel would write two control registers at
+ * each switch between them, which in a virtual machine takes half of the time of a stop. From now on the supervisor must not read a
+ * precise real clock through the vDSO.
  */
 void prepare_processor(void) {
   if (leak_of_processor() == NO_LEAK) allow_cpuid(false);
+  prctl(PR_SET_TSC, PR_TSC_SIGSEGV);
 }
 
 /* Makes RDTSC and RDTSCP fault. */
