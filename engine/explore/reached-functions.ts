@@ -50,6 +50,9 @@ class ExecutableTally {
   }
 }
 
+/** Each start copies every page of code that has an unreached function, and most such pages belong to dependencies. */
+const dependenciesOneIn = 8;
+
 const byPath = (a: { readonly path: string }, b: { readonly path: string }): number => (a.path < b.path ? -1 : 1);
 
 export class ReachedFunctions {
@@ -59,6 +62,7 @@ export class ReachedFunctions {
   readonly #beganMs = performance.now();
   readonly #byDigest = new Map<string, ExecutableTally>();
   readonly #reasonsByPath = new Map<string, string>();
+  readonly #dependencyRuns = { measured: 0, total: 0 };
   #lastReportS = 0;
 
   constructor(prepared: PreparedTest<'explore'>) {
@@ -74,12 +78,15 @@ export class ReachedFunctions {
       close: () => workers.close(),
       ...(workers.ready && { ready: workers.ready.bind(workers) }),
       run: async ({ job }, signal) => {
-        const functions = { searchId: this.#searchId, knownDigests: [...this.#byDigest.keys()] };
+        const skipsDependencies = job.before % dependenciesOneIn !== 0;
+        const functions = { searchId: this.#searchId, knownDigests: [...this.#byDigest.keys()], skipsDependencies };
         const { executables = [], ...report } = (await workers.run(
           { job: { ...job, functions } },
           signal,
         )) as JobReport;
         for (const executable of executables) this.#add(executable);
+        this.#dependencyRuns.total += report.runs;
+        if (!skipsDependencies) this.#dependencyRuns.measured += report.runs;
         return report;
       },
     };
@@ -88,9 +95,11 @@ export class ReachedFunctions {
   /** Returns the coverage, and stores its page. Returns undefined if no node has run a native program. */
   async finish({ emit }: Session): Promise<FunctionCoverage | undefined> {
     if (this.#byDigest.size + this.#reasonsByPath.size === 0) return undefined;
+    const { measured, total } = this.#dependencyRuns;
     const coverage = {
       executables: [...this.#byDigest.values()].map((tally) => tally.coverage(this.#lastReportS)).sort(byPath),
       unmeasured: [...this.#reasonsByPath].map(([path, reason]) => ({ path, reason })).sort(byPath),
+      ...(measured < total && { dependencyRuns: { measured, total } }),
     };
     if (this.#byDigest.size === 0 || !this.#prepared.options.report) return coverage;
     try {

@@ -68,7 +68,7 @@ async function execute({
     {
       ftest: spec.config === undefined ? undefined : await publicModule(),
       imageFolder,
-      functionTracker: functions && functionTrackerOf(functions.searchId),
+      functionTracker: functions && functionTrackerOf(functions),
       announce: (announced) => void entries.push({ announced }),
       progressed({ machine }) {
         progress[progressSlots.count] = (progress[progressSlots.count] as number) + 1;
@@ -94,7 +94,7 @@ const takeCoverage = ({
 }: Exclude<Request, string>): Pick<Reply, 'measuresLines' | 'covered' | 'executables'> => ({
   measuresLines,
   covered: coverage?.take(covers),
-  executables: functions && functionTrackerOf(functions.searchId).takeReports(functions.knownDigests),
+  executables: functions && functionTrackerOf(functions).takeReports(functions.knownDigests),
 });
 
 /** @param beforeLastReply Called after each run, while the thread that has started this one still waits for it. */

@@ -5,6 +5,8 @@ export interface FunctionRequest {
   readonly searchId: string;
   /** The executables whose function names the search already has. */
   readonly knownDigests: readonly string[];
+  /** Whether the run measures only the program's own functions. */
+  readonly skipsDependencies?: boolean;
 }
 
 export interface PackageFunctions {
@@ -36,7 +38,7 @@ export interface PackageCoverage {
   readonly isDependency: boolean;
   /** The number of its functions. */
   readonly functions: number;
-  /** The names of those that no run reached. */
+  /** The names of those that no run reached. For a dependency, only the runs of `dependencyRuns` count. */
   readonly unreached: readonly string[];
 }
 
@@ -55,6 +57,8 @@ export interface FunctionCoverage {
   readonly executables: readonly ExecutableCoverage[];
   /** The other executables that nodes ran. */
   readonly unmeasured: readonly UnmeasuredExecutable[];
+  /** The number of runs that measured the dependencies too, and the number of all runs. Absent if they are equal. */
+  readonly dependencyRuns?: { readonly measured: number; readonly total: number };
   /** The path of the HTML page, if one was written. */
   readonly report?: string;
 }

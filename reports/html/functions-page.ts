@@ -1,7 +1,7 @@
 /** Renders the function coverage of a search as one self-contained file. */
 import type { ExecutableCoverage, FunctionCoverage, PackageCoverage } from '../../harness/results/function-coverage.ts';
 import { displayCount, displayText } from '../../history/display.ts';
-import { describeTotals, describeUnmeasured } from '../terminal/functions-text.ts';
+import { describeDependencyRuns, describeTotals, describeUnmeasured } from '../terminal/functions-text.ts';
 import { renderChart } from './latency-charts.ts';
 import { markup, type Part } from './markup.ts';
 import { builtAssets, renderPage, section, table } from './page.ts';
@@ -33,7 +33,7 @@ function rowOf({ name, functions, unreached }: PackageCoverage): readonly Part[]
   return [unreached.length === 0 ? displayText(name) : list, displayCount(unreached.length), displayCount(functions)];
 }
 
-function executableView(executable: ExecutableCoverage, index: number): Part {
+function executableView(executable: ExecutableCoverage, index: number, coverage: FunctionCoverage): Part {
   const id = `executable-${index + 1}`;
   const packagesOf = (group: Group): readonly PackageCoverage[] =>
     executable.packages.filter(({ isDependency }) => isDependency === group.isDependency);
@@ -41,17 +41,18 @@ function executableView(executable: ExecutableCoverage, index: number): Part {
   return section(
     id,
     `Functions of ${displayText(executable.path)}`,
-    markup`<p>${displayText(describeTotals(executable))}</p>`,
+    markup`<p>${displayText(describeTotals(executable, coverage))}</p>`,
     markup`<div class="charts">${present.map((group) => chartOf(executable, group, id))}</div>`,
     present.map((group) => {
-      const title = `Unreached functions of ${group.name}`;
+      const runs = group.isDependency ? describeDependencyRuns(coverage) : undefined;
+      const title = `Unreached functions of ${group.name}${runs === undefined ? '' : `, in ${runs}`}`;
       return markup`<h3>${title}</h3>${table(title, ['Package', 'Unreached', 'Functions'], packagesOf(group).map(rowOf), 1)}`;
     }),
   );
 }
 
 export const functionCoverageView = (coverage: FunctionCoverage): Part => [
-  coverage.executables.map(executableView),
+  coverage.executables.map((executable, index) => executableView(executable, index, coverage)),
   markup`<p class="context">Shared libraries are not measured. In C, C++, and Rust, a function that ran only as an inlined copy counts as unreached.</p>`,
   describeUnmeasured(coverage).map((line) => markup`<p class="context">${displayText(line)}</p>`),
 ];

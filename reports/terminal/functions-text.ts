@@ -12,10 +12,16 @@ function shareReached(packages: readonly PackageCoverage[]): string {
   return `${displayCount(total - missed)} of ${displayCount(total)}`;
 }
 
-export function describeTotals({ path, packages }: ExecutableCoverage): string {
+/** Returns a phrase such as `4 of the 26 runs`, or undefined if all runs measured the dependencies. */
+export const describeDependencyRuns = ({ dependencyRuns: runs }: FunctionCoverage): string | undefined =>
+  runs && `${displayCount(runs.measured)} of the ${displayCount(runs.total)} runs`;
+
+export function describeTotals({ path, packages }: ExecutableCoverage, coverage: FunctionCoverage): string {
   const own = packages.filter(({ isDependency }) => !isDependency);
   const dependencies = packages.filter(({ isDependency }) => isDependency);
-  const others = dependencies.length === 0 ? '' : `, and ${shareReached(dependencies)} in its dependencies`;
+  const runs = describeDependencyRuns(coverage);
+  const limit = runs === undefined ? '' : `, which only ${runs} measured`;
+  const others = dependencies.length === 0 ? '' : `, and ${shareReached(dependencies)} in its dependencies${limit}`;
   return `The runs reached ${shareReached(own)} functions of ${basename(path)}${others}. The runtime and the standard library are left out.`;
 }
 
@@ -28,14 +34,14 @@ export function describeUnmeasured({ unmeasured }: FunctionCoverage): readonly s
   });
 }
 
-function describeExecutable(executable: ExecutableCoverage): readonly string[] {
+function describeExecutable(executable: ExecutableCoverage, coverage: FunctionCoverage): readonly string[] {
   const gaps = executable.packages.filter(({ unreached }) => unreached.length > 0).slice(0, packagesListedMax);
   const counts = gaps.map(
     ({ unreached, functions }) => `${displayCount(unreached.length)} of ${displayCount(functions)}`,
   );
   const width = Math.max(...counts.map(({ length }) => length));
   return [
-    describeTotals(executable),
+    describeTotals(executable, coverage),
     ...gaps.map(({ name }, i) => `  ${counts[i]!.padStart(width)} unreached in ${name}`),
   ];
 }
@@ -43,6 +49,10 @@ function describeExecutable(executable: ExecutableCoverage): readonly string[] {
 export function describeFunctionCoverage(coverage: FunctionCoverage | undefined): string {
   if (coverage === undefined) return '';
   const page = coverage.report === undefined ? [] : [`  all unreached functions: ${coverage.report}`];
-  const lines = [...coverage.executables.flatMap(describeExecutable), ...page, ...describeUnmeasured(coverage)];
+  const lines = [
+    ...coverage.executables.flatMap((each) => describeExecutable(each, coverage)),
+    ...page,
+    ...describeUnmeasured(coverage),
+  ];
   return lines.map((line) => `${displayText(line)}\n`).join('');
 }

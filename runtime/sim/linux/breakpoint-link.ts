@@ -55,9 +55,15 @@ export const noBreakpoints: BreakpointOwner = {
 /** The size of `struct breakpoint`. */
 const breakpointBytes = 8;
 
+function sortedByOffset(all: readonly Breakpoint[]): readonly Breakpoint[] {
+  // The thousands of function coverage already are.
+  if (all.every(({ offset }, index) => index === 0 || all[index - 1]!.offset < offset)) return all;
+  return [...new Map(all.map((each) => [each.offset, each])).values()].sort((a, b) => a.offset - b.offset);
+}
+
 /** If several breakpoints have the same offset, the last one counts. */
 export function encodeBreakpoints(all: readonly Breakpoint[]): Uint8Array {
-  const breakpoints = [...new Map(all.map((each) => [each.offset, each])).values()].sort((a, b) => a.offset - b.offset);
+  const breakpoints = sortedByOffset(all);
   const view = new DataView(new ArrayBuffer(breakpoints.length * breakpointBytes));
   breakpoints.forEach(({ offset, originalByte, isCounted }, index) => {
     view.setInt32(index * breakpointBytes, offset, true);

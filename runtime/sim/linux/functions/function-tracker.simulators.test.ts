@@ -94,7 +94,7 @@ describe.runIf(hasSupervisor && process.arch === 'x64')('function coverage', () 
         ['app.c never'],
         ['app.c at_boot', 'app.c never'],
       ]);
-      expect(maker.executed('app', `${project}/app`).breakpoints).toHaveLength(1);
+      expect(maker.executed('app', `${project}/app`).breakpoints(false)).toHaveLength(1);
 
       await runWith({ imageFolder, name: 'plain' });
       const bytesOf = (name) => statSync(`${imageFolder}/${name}/n1.image`).size;
@@ -138,6 +138,18 @@ describe.runIf(hasSupervisor && process.arch === 'x64')('function coverage', () 
     expect(Object.keys(coverage).filter((name) => /^(?:runtime|net\/http|vendor|type|go\.\()/.test(name))).toEqual([]);
   });
 
+  test.runIf(has('etcd'))(
+    "can skip the dependencies, and still measures all of the program's own functions",
+    async () => {
+      const [whole, own] = [new FunctionTracker(), Object.assign(new FunctionTracker(), { skipsDependencies: true })];
+      for (const tracker of [whole, own]) await run(folderWith({}), 'etcd --version', { tracker });
+      const [ofWhole, ofOwn] = [whole, own].map(coverageOf);
+      const differing = Object.keys(ofWhole).filter((name) => ofWhole[name] !== ofOwn[name]);
+      expect(differing).toContain('google.golang.org/grpc init');
+      expect(differing.filter((name) => /^(?:main |go\.etcd\.io\/etcd)/.test(name))).toEqual([]);
+    },
+  );
+
   test('says why an executable has none', () => {
     const project = built({ 'app.c': 'int main() {}' }, 'cc -s -o stripped app.c && head -c 999 stripped > damaged');
     writeFileSync(`${project}/arm64`, readFileSync(`${project}/stripped`).fill(183, 18, 19));
@@ -172,6 +184,7 @@ describe.runIf(hasSupervisor && process.arch === 'x64')('function coverage', () 
       { functions: 1, unreached: [] },
     ]);
     expect(timeline.at(-1)).toMatchObject({ own: 1, dependencies: 0 });
+    expect(functionCoverage.dependencyRuns).toEqual({ measured: expect.any(Number), total: results.runs });
     for (const page of [functionCoverage.report, report])
       expect(shell(cwd, `cat ${page}`)).toContain('<summary>&lt;b&gt;.c</summary>');
     expect(shell(cwd, 'ls store')).toBe('app-explore\nfunction-coverage\nlatest\n');

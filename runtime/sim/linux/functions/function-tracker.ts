@@ -1,7 +1,7 @@
 /** Tracks the functions that one thread's runs of a search have reached. Only the other functions get breakpoints. */
 import { createHash } from 'node:crypto';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
-import type { ExecutableReport } from '../../../../harness/results/function-coverage.ts';
+import type { ExecutableReport, FunctionRequest } from '../../../../harness/results/function-coverage.ts';
 import type { Breakpoint } from '../breakpoint-link.ts';
 import { realPathOf } from '../files/resolve-path.ts';
 import { ElfFile, versionOf, withOpenFile } from './elf-file.ts';
@@ -13,20 +13,27 @@ export class TrackedExecutable {
   readonly #table: FunctionTable;
   readonly #startsByOffset = new Map<number, FunctionStart>();
   readonly #reachedBits: Buffer;
-  #breakpoints: readonly Breakpoint[] | undefined;
+  /** By the index of a function. */
+  readonly #isDependency: readonly boolean[];
+  /** By whether they skip the dependencies. */
+  readonly #breakpoints = new Map<boolean, readonly Breakpoint[]>();
 
   constructor(digest: string, table: FunctionTable) {
     this.digest = digest;
     this.#table = table;
     for (const start of table.starts) this.#startsByOffset.set(start.offset, start);
+    this.#isDependency = table.packages.flatMap(({ functions, isDependency }) => functions.map(() => isDependency));
     this.#reachedBits = Buffer.alloc(Math.ceil(table.functionCount / 8));
   }
 
   /** Sorted by offset. */
-  get breakpoints(): readonly Breakpoint[] {
+  breakpoints(skipsDependencies: boolean): readonly Breakpoint[] {
     const isUnreached = (index: number): boolean => (this.#reachedBits[index >> 3]! & (1 << (index & 7))) === 0;
-    this.#breakpoints ??= this.#table.starts.filter(({ functions }) => functions.some(isUnreached));
-    return this.#breakpoints;
+    const isWanted = (index: number): boolean =>
+      isUnreached(index) && !(skipsDependencies && this.#isDependency[index]);
+    return getOrInsert(this.#breakpoints, skipsDependencies, () =>
+      this.#table.starts.filter(({ functions }) => functions.some(isWanted)),
+    );
   }
 
   /** Ignores an offset at which no function starts. */
@@ -34,7 +41,7 @@ export class TrackedExecutable {
     const start = this.#startsByOffset.get(offset);
     if (start === undefined) return;
     for (const index of start.functions) this.#reachedBits[index >> 3]! |= 1 << (index & 7);
-    this.#breakpoints = undefined;
+    this.#breakpoints.clear();
   }
 
   report(path: string, knownDigests: readonly string[]): ExecutableReport {
@@ -51,6 +58,8 @@ function digestOf(elf: ElfFile): string {
 }
 
 export class FunctionTracker {
+  /** Whether the current run measures only the programs' own functions. */
+  skipsDependencies = false;
   readonly #executables: TrackedExecutable[] = [];
   /** A string is the reason why a file has no coverage. */
   readonly #byVersion = new Map<string, TrackedExecutable | string>();
@@ -104,7 +113,10 @@ export class FunctionTracker {
 const trackersMax = 4;
 const trackers = new Map<string, FunctionTracker>();
 
-export function functionTrackerOf(searchId: string): FunctionTracker {
+/** Returns the tracker of a search, prepared for the run of this request. */
+export function functionTrackerOf({ searchId, skipsDependencies = false }: FunctionRequest): FunctionTracker {
   if (!trackers.has(searchId) && trackers.size === trackersMax) trackers.delete([...trackers.keys()][0]!);
-  return getOrInsert(trackers, searchId, () => new FunctionTracker());
+  const tracker = getOrInsert(trackers, searchId, () => new FunctionTracker());
+  tracker.skipsDependencies = skipsDependencies;
+  return tracker;
 }

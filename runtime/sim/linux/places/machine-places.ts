@@ -99,7 +99,8 @@ export class MachinePlaces implements BreakpointOwner, PlaceStalls {
     const table = needsPlaces ? this.#tableOf(executable, place) : undefined;
     const ofCensus = table && this.#census ? [...table.byName.values()].flatMap((each) => each.breakpoints) : [];
     const ofStalls = table ? this.#armed.flatMap((armed) => this.#breakpointsOf(armed, table)) : [];
-    return { id, breakpoints: [...(executable.coverage?.breakpoints ?? []), ...ofCensus, ...ofStalls] };
+    const ofCoverage = executable.coverage?.breakpoints(this.#tracker!.skipsDependencies) ?? [];
+    return { id, breakpoints: ofCoverage.concat(ofCensus, ofStalls) };
   }
 
   reached(visit: Visit): VisitDecision {
