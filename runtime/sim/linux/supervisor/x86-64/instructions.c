@@ -44,13 +44,30 @@ static bool allow_cpuid(bool is_allowed) {
   return syscall(SYS_arch_prctl, ARCH_SET_CPUID, (long)is_allowed) == 0;
 }
 
+struct cpuid_result {
+  uint32_t leaf, subleaf, a, b, c, d;
+};
+
+/* Remembers the results, because each takes several exits from a virtual machine, and the C library repeats the same few. */
+static struct cpuid_result real_cpuid(uint32_t leaf, uint32_t subleaf) {
+  static struct cpuid_result known[128];
+  static size_t count;
+  for (size_t i = 0; i < count; i++) {
+    if (known[i].leaf == leaf && known[i].subleaf == subleaf) return known[i];
+  }
+  struct cpuid_result result = {.leaf = leaf, .subleaf = subleaf};
+  allow_cpuid(true);
+  __cpuid_count(leaf, subleaf, result.a, result.b, result.c, result.d);
+  allow_cpuid(false);
+  if (count < COUNT(known)) known[count++] = result;
+  return result;
+}
+
 /* Hides the instructions that return random numbers or that can fail at random, and the number of the core. */
 static void emulate_cpuid(struct user_regs_struct *r) {
   const uint32_t core_number = 0xff000000, transactional_memory = 1 << 4 | 1 << 11, read_core_number = 1 << 22;
-  uint32_t leaf = r->rax, a, b, c, d;
-  allow_cpuid(true);
-  __cpuid_count(leaf, r->rcx, a, b, c, d);
-  allow_cpuid(false);
+  struct cpuid_result real = real_cpuid(r->rax, r->rcx);
+  uint32_t leaf = real.leaf, a = real.a, b = real.b, c = real.c, d = real.d;
   if (leaf == 1) b &= ~core_number, c &= ~bit_RDRND;
   if (leaf == 7) b &= ~(bit_RDSEED | transactional_memory), c &= ~read_core_number;
   if (leaf == 0xb || leaf == 0x1f) d = 0;
