@@ -135,6 +135,8 @@ export const events = [
   'unmodelled',
   /** The index in `sharedUses`, and the offset of a write or -1. The payload has one or two paths. */
   'sharedUse',
+  /** A connected TCP stream. The payload has the level, the number, and the value of a valid option, in 32 bits each. */
+  'optionSet',
   // These two are out of band, and are answered with `proceed`. See breakpoint-link.ts.
   /** A process with a new executable. The payload has the path. The answer has an id, and the breakpoints as its payload. */
   'executed',

@@ -57,6 +57,8 @@ export interface Stream {
   /** Called in place of `ended` just before a killed owner ends. */
   killed?(ending: Ending): void;
   congested?(isCongested: boolean): void;
+  /** Called if the supervisor has answered `setsockopt` by itself. */
+  optionSet?(level: number, option: number, value: number): void;
   /** Called after a clock fault. */
   clockChanged?(): void;
 }
@@ -361,6 +363,8 @@ export class Kernel implements Channel, CallInterceptor {
       if (type === 'ended') stream.killed?.(endings[value] as Ending);
     } else if (type === 'received') stream.written?.(payload, this.streams.get(value));
     else if (type === 'ended') stream.ended?.(endings[value] as Ending);
+    else if (type === 'optionSet')
+      stream.optionSet?.(payload.readInt32LE(0), payload.readInt32LE(4), payload.readInt32LE(8));
     else stream.congested?.(value === 1);
   }
 

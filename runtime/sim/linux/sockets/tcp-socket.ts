@@ -24,7 +24,7 @@ import { failure, type Outcome, type SystemCall } from '../system-call.ts';
 import { transcriptOf } from '../transcript.ts';
 import { type Direction, descriptorFlags, isBlocking, type Listing, protocols, Socket, socketTypes } from './socket.ts';
 import { int32, type SocketAddress, writeSized } from './socket-addresses.ts';
-import type { OptionName } from './socket-options.ts';
+import { type OptionName, optionNameOf, socketOptions } from './socket-options.ts';
 import { encodeTcpInfo, type TcpState } from './tcp-info.ts';
 import { TcpListener } from './tcp-listener.ts';
 import { tcpTableOf } from './tcp-table.ts';
@@ -260,6 +260,11 @@ export class TcpSocket extends Socket implements Receiver {
     if (this.#connection === undefined) return;
     if (ending === 'reset') this.#connection.end.resetsOnClose = true;
     else if (this.owner.machine.hasPower) this.#noteFin();
+  }
+
+  optionSet(level: number, option: number, value: number): void {
+    const name = optionNameOf(level, option)!;
+    this.setOption(name, int32(socketOptions[name].store!(value) as number));
   }
 
   congested(isCongested: boolean): void {

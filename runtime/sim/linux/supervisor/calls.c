@@ -65,6 +65,7 @@ static const struct traced_call traced_calls[] = {
   // PostgreSQL asks for the size of a table between taking a snapshot and scanning it.
   [SYS_lseek] = {proceed, true},
   [SYS_ioctl] = {handle_ioctl, false},
+  [SYS_setsockopt] = {handle_setsockopt, false},
   [SYS_epoll_wait] = {handle_epoll_wait, false},
   [SYS_epoll_pwait] = {handle_epoll_wait, false},
   [SYS_poll] = {handle_poll, false},

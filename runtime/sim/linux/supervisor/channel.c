@@ -60,6 +60,15 @@ bool has_events(void) {
   return events.end > 0;
 }
 
+bool has_only_events(enum event type) {
+  struct frame frame;
+  for (size_t start = 0; start < events.end; start += frame_size(frame.length)) {
+    memcpy(&frame, events.bytes + start, sizeof frame);
+    if (frame.type != type) return false;
+  }
+  return true;
+}
+
 static void write_exactly(const void *bytes, size_t length) {
   for (size_t done = 0; done < length;) {
     ssize_t count = write(event_pipe, (const char *)bytes + done, length - done);

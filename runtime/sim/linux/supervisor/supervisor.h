@@ -166,7 +166,7 @@ enum command {
 };
 enum event {
   READY, IDLE, CALL, INTERCEPTED, REPLY, FAILED, HUNG, RECEIVED, ENDED, CONGESTED, EXITED, USED_PATHS, UNMODELLED, SHARED_USE,
-  EXECUTED, REACHED
+  OPTION_SET, EXECUTED, REACHED
 };
 enum stream_state { UNCONNECTED, LISTENING, CONNECTING, CONNECTED, FORWARDED };
 enum shared_use { CHANGED, RENAMED, LINKED, COORDINATED, MAPPED };
@@ -225,6 +225,7 @@ void close_channel(void);
 void send_event(enum event type, int64_t first, int64_t second, int64_t third, const void *payload, size_t length);
 void flush_events(void);
 bool has_events(void);
+bool has_only_events(enum event type);
 char *receive_command(struct frame *frame);
 void *ask_out_of_band(struct frame question, const void *payload, struct frame *answer);
 _Noreturn void fail(const char *action);
@@ -544,6 +545,9 @@ void notice_signals(pid_t leader);
 void notice_io_signals(void);
 bool has_timer_signal(const struct thread *thread, int timer_id);
 handler handle_io_signal_request, handle_kill, handle_pause, handle_sigtimedwait;
+
+/* socket-options.c */
+handler handle_setsockopt;
 
 /* spins.c */
 /* A thread that has YIELDED at a yield point is treated as if it were SPINNING. One that is SUSPENDED already waits. */

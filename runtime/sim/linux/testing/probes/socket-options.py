@@ -27,6 +27,17 @@ def options_of_tcp():
 
 
 @probe
+def options_of_a_connection():
+    near, _ = pair()
+    answers = []
+    for name in 'SO_KEEPALIVE TCP_NODELAY TCP_KEEPIDLE TCP_KEEPINTVL TCP_KEEPCNT'.split():
+        option = LEVELS[name.split('_')[0]], getattr(constants, name)
+        for value in [5, 0, 127, 128, -1, b'\1', 1]:
+            answers.append([answer(near.setsockopt, *option, value), answer(near.getsockopt, *option)])
+    return answers
+
+
+@probe
 def options_of_udp():
     return values_of(AF_INET, SOCK_DGRAM), values_of(AF_INET6, SOCK_DGRAM)
 
