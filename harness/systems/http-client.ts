@@ -2,11 +2,9 @@
  * An HTTP client that reports whether a failed request may have taken effect. Node's `fetch` does not distinguish a
  * request that was never sent from one whose response was lost.
  */
-import { Agent, request } from 'node:http';
-import { Agent as TlsAgent } from 'node:https';
 import { orUndefined } from '../support/or-undefined.ts';
+import { type ExchangeObserver, type HttpConnections, NodeConnections, simulatedHttp } from './http-connections.ts';
 import { parseAddress } from './reach.ts';
-import { secureOptions } from './secure-context.ts';
 import type { Endpoint } from './server-definition.ts';
 
 /**
@@ -47,6 +45,10 @@ function jsonRequest(method: string, path: string, messages: readonly unknown[])
   return { method, path, headers: { 'content-type': 'application/json' }, body };
 }
 
+/** A syntax error is costly, so the first character is checked before. */
+const jsonOf = (text: string): unknown =>
+  /^\s*[-\d"[{tfn]/.test(text) ? orUndefined(() => JSON.parse(text)) : undefined;
+
 /** An HTTP response. */
 export interface HttpAnswer {
   /** The status code. */
@@ -62,10 +64,7 @@ export interface HttpAnswer {
  * retries, so a request takes effect at most once.
  */
 export class HttpClient {
-  readonly #agent: Agent;
-  readonly #isSecure: boolean;
-  readonly #host: string;
-  readonly #port: number;
+  readonly #connections: HttpConnections;
   readonly #headers: Readonly<Record<string, string>>;
 
   /**
@@ -78,13 +77,12 @@ export class HttpClient {
     headers: Readonly<Record<string, string>> = {},
   ) {
     this.#headers = headers;
-    this.#isSecure = tls !== undefined;
-    this.#agent = tls ? new TlsAgent({ keepAlive: true, ...secureOptions(tls) }) : new Agent({ keepAlive: true });
-    this.#host = host;
     // The keys of `ports` are in numerical order, so only the address shows which port is the main one.
     const all = Object.values(ports);
     const main = all.find((each) => each === parseAddress(address)?.port) ?? all[0];
-    this.#port = (port === undefined ? main : ports[port]) as number;
+    const number = (port === undefined ? main : ports[port]) as number;
+    const simulated = tls === undefined ? simulatedHttp.open?.(host, number) : undefined;
+    this.#connections = simulated ?? new NodeConnections(host, number, tls);
   }
 
   /**
@@ -123,60 +121,35 @@ export class HttpClient {
             cause: error,
           }),
         );
-      const outgoing = request(
-        {
-          protocol: this.#isSecure ? 'https:' : 'http:',
-          host: this.#host,
-          port: this.#port,
-          path,
-          method,
-          headers: {
-            ...this.#headers,
-            ...headers,
-            ...(content && { 'content-length': content.length }),
-          },
-          agent: this.#agent,
-          ...(signal === undefined ? {} : { signal }),
-        },
-        (response) => {
-          let text = '';
-          response.setEncoding('utf8');
-          response.on('data', (chunk: string) => {
-            text += chunk;
-            if (text.length > replyLengthMax)
-              response.destroy(new Error(`the reply is longer than ${replyLengthMax} characters`));
-            if (onLine === undefined || response.statusCode !== 200 || !chunk.includes('\n')) return;
-            const lines = text.split('\n');
-            text = lines.pop() as string;
-            try {
-              for (const line of lines) onLine(line);
-            } catch (error) {
-              reject(error);
-              outgoing.destroy();
-            }
-          });
-          response.on('error', rejectWithNoAnswer);
-          response.on('end', () =>
-            resolve({ status: response.statusCode ?? 0, text, json: orUndefined(() => JSON.parse(text)) }),
-          );
-        },
-      );
-      outgoing.on('socket', (socket) => {
-        const connect = (): void => {
+      let text = '';
+      const observer: ExchangeObserver = {
+        connected() {
           connected = true;
           if (signal !== undefined && !readOnlyMethods.includes(method)) signalsWithWrites.add(signal);
-        };
-        // With TLS, nothing is sent until the server's certificate has been accepted.
-        if (socket.connecting) socket.once(this.#isSecure ? 'secureConnect' : 'connect', connect);
-        else connect();
-      });
-      outgoing.on('error', rejectWithNoAnswer);
-      outgoing.end(content);
+        },
+        received(status, part) {
+          text += part;
+          if (text.length > replyLengthMax) throw new Error(`the reply is longer than ${replyLengthMax} characters`);
+          if (onLine === undefined || status !== 200 || !part.includes('\n')) return;
+          const lines = text.split('\n');
+          text = lines.pop() as string;
+          try {
+            for (const line of lines) onLine(line);
+          } catch (error) {
+            reject(error);
+            throw error;
+          }
+        },
+        completed: (status) => resolve({ status, text, json: jsonOf(text) }),
+        failed: rejectWithNoAnswer,
+      };
+      const all = { ...this.#headers, ...headers, ...(content && { 'content-length': content.length }) };
+      this.#connections.send({ method, path, headers: all, content, signal }, observer);
     });
   }
 
   /** Destroys all connections. Requests in flight are lost. */
   close(): void {
-    this.#agent.destroy();
+    this.#connections.close();
   }
 }

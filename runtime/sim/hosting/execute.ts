@@ -61,6 +61,8 @@ function executeOnce(outer: Session, options: ExecuteOptions, sharedBoot?: Share
       Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot });
       world.stateOf(kernelsOf).functionTrackerOf = ({ id }) =>
         session.test.nodeIds.includes(id) ? functionTracker : undefined;
+      // Scenarios and drivers watch the requests of their code.
+      world.hasLeanHttp = spec.isScenario !== true && driver === undefined;
       driver?.enter(world);
       if (system.kind === 'program') {
         return runMaelstromProgram(session, world, announce && ((line) => runAs(undefined, () => announce(line))));

@@ -53,6 +53,8 @@ export class World {
   allowsUnknownNames = false;
   /** Whether the harness may use the `fetch` of earlier runs, which has no timeouts. See ../nodejs/private/fetch.ts. */
   sharesClientFetch = false;
+  /** Whether the harness's `HttpClient` bypasses Node's client, so that no diagnostics channel shows its requests. */
+  hasLeanHttp = false;
   readonly optimization = new Optimization();
   readonly incarnations = new Set<Incarnation>();
   /** The incarnations that have ended but still hold resources. */

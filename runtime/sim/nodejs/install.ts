@@ -22,6 +22,7 @@ import { installErrorRouting } from './private/async-resources.ts';
 import { installChildProcess } from './private/child-process.ts';
 import { installFetch } from './private/fetch.ts';
 import { installHttp } from './private/http.ts';
+import { installLeanHttp } from './private/lean-http.ts';
 import { installTcp } from './private/tcp.ts';
 import { installTimers } from './private/timers.ts';
 import { installUdp } from './private/udp.ts';
@@ -45,6 +46,7 @@ const installers = [
   installTrust,
   installUdp,
   installHttp,
+  installLeanHttp,
   installFetch,
   installMachineFacts,
   installMessageChannel,

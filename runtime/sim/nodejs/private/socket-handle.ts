@@ -30,7 +30,10 @@ export function injectedErrorOf(program: Incarnation, kind: SocketCall, peer: Ma
 }
 
 /** The settings of keep-alive that a Node.js program cannot change. */
-const libuvProbes = { intervalNs: 1e9, count: 10 };
+export const libuvProbes = { intervalNs: 1e9, count: 10 };
+
+/** The time after which a socket reports that it has closed. */
+export const closeNs = 1000;
 
 type HandleClass = new (owner: Incarnation, end?: ConnectionEnd) => Untyped;
 
@@ -179,7 +182,7 @@ export const defineHandle = (JSStream: new () => Untyped, ownerKey: symbol): Han
         this.#finishAll();
         this.#unregister();
         done?.();
-      }, 1000);
+      }, closeNs);
     }
 
     reset(done: () => void): number {
