@@ -63,6 +63,7 @@ function statfs(call: SystemCall): Outcome {
   ]);
 }
 
+/** supervisor/system-info.c repeats an answer until the uptime changes. */
 function sysinfo(call: SystemCall, { kernel }: NativeProgram): Outcome {
   const fields = {
     uptimeS: Math.floor(kernel.monotonicNs / 1e9),

@@ -87,6 +87,7 @@ static const struct traced_call traced_calls[] = {
   [SYS_timer_gettime] = {handle_timer_gettime, false},
   [SYS_timer_getoverrun] = {handle_timer_getoverrun, false},
   [SYS_timer_delete] = {handle_timer_delete, false},
+  [SYS_sysinfo] = {handle_sysinfo, false},
   [SYS_getrandom] = {handle_getrandom, false},
   [SYS_exit] = {handle_exit, false},
   [SYS_wait4] = {handle_wait4, false},

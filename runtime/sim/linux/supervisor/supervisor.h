@@ -598,6 +598,9 @@ struct thread_description describe_thread(pid_t id);
 void change_thread_setting(pid_t id, size_t index, int value);
 void print_stacks(FILE *list, int program);
 
+/* system-info.c */
+handler handle_sysinfo;
+
 /* terminals.c */
 bool is_terminal(const struct stat *status);
 void deliver_terminal_data(const struct stat *written);

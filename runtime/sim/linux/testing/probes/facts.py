@@ -103,6 +103,16 @@ def resident_page():
 
 
 @probe
+def repeated_sysinfo():
+    first, second, later = (ctypes.create_string_buffer(112) for _ in range(3))
+    results = [c('sysinfo', first), c('sysinfo', second)]
+    time.sleep(1.1)
+    c('sysinfo', later)
+    uptime, total_memory = slice(0, 8), slice(32, 40)
+    return results, first[total_memory] == second[total_memory], later[uptime] != second[uptime]
+
+
+@probe
 def random_bytes():
     return raw('getrandom', longs(0), 8, 0), raw('getrandom', longs(0), 8, 256), os.urandom(16) != os.urandom(16)
 
