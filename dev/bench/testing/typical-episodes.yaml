@@ -1,0 +1,23 @@
+# Three episodes with a power failure, a partition, a pause, and a kill. Any cluster of three nodes can run them.
+ftest-schedule: 1
+episodes:
+  - - at 0 s send 3 ops every 8 ms
+    - at 0.04 s send 6 ops
+    - at 0.053 s lose-unfsynced leader
+    - at 0.06 s start all wait 5000 ms
+    - at 0.3 s send 12 ops every 100 ms
+    - at 2 s check
+  - - at 0 s isolate leader
+    - at 0.01 s send 12 ops every 200 ms
+    - at 2.5 s heal
+    - at 2.5 s send 6 ops
+    - at 2.6 s pause n1
+    - at 2.6 s send 6 ops every 50 ms
+    - at 3 s resume all
+    - at 3.2 s check
+  - - at 0 s send 12 ops every 2 ms
+    - at 0.02 s kill n2
+    - at 0.03 s send 12 ops every 20 ms
+    - at 0.3 s start all wait 5000 ms
+    - at 0.3 s send 6 ops every 50 ms
+    - at 1 s check
