@@ -270,6 +270,7 @@ void install_filter(bool has_image_pages) {
   }
   if (special_case_of_processor() != NULL) filter_special_case(special_case_of_processor());
   if (is_container) filter_container_calls();
+  else filter_fast_calls();
   filter_by_arguments();
   for (size_t i = 0; stops_at_all_paths && i < COUNT(path_calls); i++) {
     filter_calls(&path_calls[i].number, 1, SECCOMP_RET_TRACE);

@@ -134,10 +134,11 @@ static bool is_socket_call(const struct thread *thread) {
 }
 
 /* Returns the stream of a call that cannot wait and has no special flag, if that is known without `inspect`. Otherwise returns 0. */
-static int ordinary_stream_of(const struct thread *thread, int flags) {
+static int ordinary_stream_of(struct thread *thread, int flags) {
   int stream = flags & ~(MSG_DONTWAIT | MSG_NOSIGNAL) ? 0 : known_stream_of(thread);
   if (stream == 0 || !is_stream_working(stream)) return 0;
   note_stream_user(stream, thread, thread->call.arguments[0]);
+  allow_fast_transfers(thread, stream);
   return stream;
 }
 

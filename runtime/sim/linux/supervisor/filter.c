@@ -88,6 +88,24 @@ void filter_by_arguments(void) {
   }
 }
 
+/* Allows the calls of fast-calls.c. Only their numbers depend on the address, so the kernel can still cache its other decisions. */
+void filter_fast_calls(void) {
+  const uint64_t address = fast_call_address();
+  const struct sock_filter check_address[] = {
+    LOAD(nr),
+    IF_EQUAL(SYS_read, 3, 0),
+    IF_EQUAL(SYS_write, 2, 0),
+    IF_EQUAL(SYS_writev, 1, 0),
+    IF_EQUAL(SYS_getsockopt, 0, 5),
+    LOAD(instruction_pointer),
+    IF_EQUAL((uint32_t)address, 0, 3),
+    BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, instruction_pointer) + sizeof(uint32_t)),
+    IF_EQUAL(address >> 32, 0, 1),
+    DECIDE(SECCOMP_RET_ALLOW),
+  };
+  if (address != 0) end = mempcpy(end, check_address, sizeof check_address);
+}
+
 /* Decides on those calls of a list that no earlier list has named. */
 void filter_calls(const int *numbers, size_t count, uint32_t action) {
   for (size_t i = 0; i < count; i++) {

@@ -238,6 +238,7 @@ void prepare_new_image(struct thread *thread) {
   if (thread != leader) remove_thread(thread, 0);
   wake(leader);
   leader->is_in_call = leader->has_changed_registers = false;
+  leader->has_fast_transfers = leader->has_fast_wakes = false;
   leader->breakpoint_count = leader->reported_address = 0;
   forget_goroutine_stalls(leader);
   release_vfork_parent(leader->id);

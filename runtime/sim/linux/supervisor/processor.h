@@ -98,6 +98,11 @@ bool continue_goroutine_stall(struct thread *thread);
 /* Ends those stalls of a process at once that have not yet suspended their threads. */
 void shorten_goroutine_stalls(const struct thread *leader);
 void forget_goroutine_stalls(struct thread *leader);
+/* Called at the entry of a call. If Go has made it, these redirect that place to the code for fast calls, and return true. */
+bool redirect_go_transfers(const struct thread *thread);
+bool redirect_go_wakes(const struct thread *thread);
+/* Returns the address after the one instruction from which that code makes its calls, or 0. */
+uint64_t fast_call_address(void);
 
 /* Injected code. */
 

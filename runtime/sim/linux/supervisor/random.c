@@ -23,6 +23,11 @@ uint64_t random_below(uint64_t bound) {
   return next_random(&scheduling_state) % bound;
 }
 
+/* Returns what `random_below` will return after this many other calls. */
+uint64_t peek_random_below(int skipped, uint64_t bound) {
+  return next_random(&(uint64_t){scheduling_state + skipped * golden_ratio}) % bound;
+}
+
 /* Extends a hash. `length` must be a multiple of 8. */
 uint64_t hash_bytes(uint64_t hash, const void *bytes, size_t length) {
   for (size_t offset = 0; offset < length; offset += sizeof hash) {

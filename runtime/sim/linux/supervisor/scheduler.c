@@ -44,6 +44,9 @@ enum {
 /* The time after which the running thread loses its turn at any call. */
 static int64_t turn_end;
 
+/* The time at which the running thread last continued after a stop or a fast call. */
+static int64_t resumed_at;
+
 SAVED int stall_one_in, stall_doublings;
 SAVED bool preempts_wakers, slows_polls_early;
 
@@ -136,14 +139,18 @@ void count_idle_call(struct thread *thread) {
   if (excess >= 0) suspend(thread, STALLED, shared->now + backoff(MICROSECOND, excess));
 }
 
-static void begin_call(struct thread *thread) {
-  thread->is_in_call = true;
+static void log_call(struct thread *thread, long number) {
   thread->is_retry = thread->has_executed_call = thread->has_wall_deadline = thread->was_intercepted = false;
   thread->bytes_transferred = 0;
+  if (call_count == call_capacity) call_log = resize(call_log, (call_capacity += 4096) * sizeof *call_log);
+  call_log[call_count++] = (struct logged_call){number, thread->id};
+}
+
+static void begin_call(struct thread *thread) {
+  thread->is_in_call = true;
   shared->now += CALL_DURATION;
   update_cpu_time();
-  if (call_count == call_capacity) call_log = resize(call_log, (call_capacity += 4096) * sizeof *call_log);
-  call_log[call_count++] = (struct logged_call){thread->call.number, thread->id};
+  log_call(thread, thread->call.number);
 }
 
 /* Returns whether the thread loses its turn before the call that it has just entered. */
@@ -153,6 +160,31 @@ static bool is_preempted(struct thread *thread) {
   thread->wait = STALLED;
   thread->wakes_at = shared->now + random_below(STALL_UNIT << random_below(stall_doublings));
   return true;
+}
+
+/* Grants the calls at which a stop would only let the thread go on. This must predict `is_preempted` and `dispatch_call`. */
+static void offer_fast_calls(struct thread *thread) {
+  const struct thread *leader = thread->leader;
+  const int share = FAST_CALLS_MAX / 2;
+  if (!leader->has_fast_transfers && !leader->has_fast_wakes) return;
+  if (ends_step || is_container || is_polling(leader) || has_yield_points()) return;
+  bool may_transfer = can_ignore_reads(thread) && (intercepted_kinds & (1U << SEND_CALL | 1U << RECEIVE_CALL)) == 0;
+  int count = 0;
+  while (may_transfer && count < share && peek_random_below(2 * count, stall_one_in) && peek_random_below(2 * count + 1, SWITCH_ONE_IN))
+    count++;
+  grant_fast_calls(thread, count, preempts_wakers ? 0 : share);
+}
+
+/* Has the effects on the schedule that a stop at a granted call would have had. The injected code has advanced the clock. */
+void note_fast_call(struct thread *thread, long number, int64_t time) {
+  log_call(thread, number);
+  if (number != SYS_futex) {
+    random_below(stall_one_in);
+    random_below(SWITCH_ONE_IN);
+  }
+  thread->consecutive_spins = thread->consecutive_yields = 0;
+  thread->polls_clock = false;
+  resumed_at = time;
 }
 
 static void dispatch_call(struct thread *thread) {
@@ -176,9 +208,11 @@ static void dispatch_call(struct thread *thread) {
 /* Runs the thread's own code up to its next stop. Returns whether it keeps its turn. */
 static bool advance(struct thread *thread) {
   pid_t leader = thread->leader->id;
-  int64_t resumed_at = shared->now;
+  resumed_at = shared->now;
   shared->slice_end = is_polling(thread->leader) ? resumed_at + POLL_BURST : turn_end;
+  offer_fast_calls(thread);
   int status = run_to_next_stop(thread);
+  end_fast_calls();
   if (status == GONE) {
     await_process_end(leader);
     notice_signals(0);

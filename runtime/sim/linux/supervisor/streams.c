@@ -223,10 +223,14 @@ void note_stream_user(int id, const struct thread *thread, int number) {
   streams[id].user_fd = number;
 }
 
-/* Whether a read cannot change what is known about the request that the thread serves. */
+/* Whether no read can change what is known about the request that the thread serves. */
+bool can_ignore_reads(const struct thread *thread) {
+  return thread->interleaves_requests || (thread->has_waited_with_epoll && thread->served_stream == 0);
+}
+
+/* The same for a read of one stream. */
 bool can_ignore_read(int id, const struct thread *thread) {
-  if (id == 0 || !streams[id].is_accepted || thread->interleaves_requests || thread->served_stream == id) return true;
-  return thread->has_waited_with_epoll && thread->served_stream == 0;
+  return id == 0 || !streams[id].is_accepted || thread->served_stream == id || can_ignore_reads(thread);
 }
 
 void note_stream_read(int id, struct thread *thread, int copy) {
@@ -272,6 +276,7 @@ enum stream_state stream_state_of(int id) {
 }
 
 void set_stream_state(int id, enum stream_state state) {
+  forbid_fast_transfers(id);
   streams[id].state = state;
   if (state == CONNECTED) throttle_stream(id, false);
 }
@@ -357,6 +362,7 @@ static void leave_unread_byte(int id) {
 void close_stream(int id, int error) {
   struct stream *stream = &streams[id];
   if (stream->fd < 0) return;
+  forbid_fast_transfers(id);
   // The kernel reports POLLERR to the program if the supervisor's end is closed with unread data.
   if (error != 0) leave_unread_byte(id);
   while (error == 0 && read(stream->fd, chunk, sizeof chunk) > 0) continue;
@@ -445,6 +451,7 @@ void transfer_streams(void) {
 
 /* Called at the end of a restore, when the streams have their descriptors. */
 void resume_streams(void) {
+  forbid_all_fast_transfers();
   for (int id = 0; id < stream_capacity; id++) {
     if (streams[id].fd >= 0) update_interest(id, EPOLL_CTL_ADD);
     if (streams[id].inode != 0) streams[id].inode = restored_inode(streams[id].inode);

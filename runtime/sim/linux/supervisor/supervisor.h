@@ -38,6 +38,21 @@
 #define MILLISECOND 1000000L
 #define SECOND 1000000000L
 
+enum { FAST_CALLS_MAX = 32, FAST_DESCRIPTORS = 256 };
+
+/* See fast-calls.c. The injected code has the offsets of these fields. */
+struct fast_calls {
+  /* The numbers of calls that the running thread may still make without a stop, and the number that it has made. */
+  int64_t transfers, wakes, count;
+  /* The injected code keeps registers and results here. */
+  uint64_t scratch[8];
+  struct fast_call {
+    int64_t number, argument, time;
+  } calls[FAST_CALLS_MAX];
+  /* The SO_COOKIE of the working stream that each descriptor was last seen to be, or 0. */
+  uint64_t cookies[FAST_DESCRIPTORS];
+};
+
 /* The memory that every process shares with the supervisor. The clock's code reads its first five fields. */
 struct shared_page {
   int64_t now;
@@ -48,6 +63,7 @@ struct shared_page {
   int64_t process_clock_offset, thread_clock_offset;
   int64_t zero_timeout[2];
   char replaced_argument[1024];
+  struct fast_calls fast;
 };
 
 struct call {
@@ -79,6 +95,7 @@ struct thread {
   int pidfd;
   bool is_first_process;
   bool expects_io_signals;
+  bool has_fast_transfers, has_fast_wakes;
   /* The address of the executable's entry point, and its breakpoints or NULL. */
   uint64_t entry_point;
   struct breakpoint_table *breakpoints;
@@ -344,6 +361,15 @@ bool intercept_call(struct thread *thread);
 void stall_at_failpoint(struct thread *thread, int64_t duration);
 void end_stalls(void);
 
+/* fast-calls.c */
+void allow_fast_transfers(struct thread *thread, int stream);
+void allow_fast_wakes(struct thread *thread);
+void forbid_fast_transfers(int stream);
+void forbid_all_fast_transfers(void);
+void grant_fast_calls(struct thread *thread, int transfers, int wakes);
+void replay_fast_calls(pid_t changed);
+void end_fast_calls(void);
+
 /* file-changes.c */
 enum { NO_ARGUMENT = -1 };
 /* The indexes of the arguments that name a file. A path is relative to the descriptor. */
@@ -399,6 +425,7 @@ void write_to_file(struct thread *thread, const struct stat *status, bool may_sy
 /* filter.c */
 void filter_special_case(const struct special_case *special);
 void filter_by_arguments(void);
+void filter_fast_calls(void);
 void filter_calls(const int *numbers, size_t count, uint32_t action);
 void activate_filter(void);
 
@@ -510,6 +537,7 @@ void explain_failed_change(const struct thread *thread, const char *folder, cons
 /* random.c */
 void seed_random(uint64_t seed);
 uint64_t random_below(uint64_t bound);
+uint64_t peek_random_below(int skipped, uint64_t bound);
 uint64_t hash_bytes(uint64_t hash, const void *bytes, size_t length);
 long write_random(struct thread *thread, uint64_t address, size_t length);
 handler handle_getrandom;
@@ -525,6 +553,7 @@ void wake(struct thread *thread);
 bool was_just_polled_in_vain(const struct thread *thread);
 handler handle_yield, proceed;
 void give_way_to_woken(struct thread *thread);
+void note_fast_call(struct thread *thread, long number, int64_t time);
 void count_idle_call(struct thread *thread);
 
 /* sendfile.c */
@@ -572,6 +601,7 @@ void note_stream_user(int id, const struct thread *thread, int number);
 void note_stream_read(int id, struct thread *thread, int copy);
 void note_stream_write(int id, struct thread *thread);
 void note_wait(struct thread *thread);
+bool can_ignore_reads(const struct thread *thread);
 bool can_ignore_read(int id, const struct thread *thread);
 bool is_stream_working(int id);
 enum stream_state stream_state_of(int id);
@@ -618,6 +648,7 @@ long write_duration(struct thread *thread, uint64_t address, int64_t duration, l
 bool has_timed_out(struct thread *thread, int64_t timeout);
 handler handle_clock_gettime, handle_gettimeofday, handle_time, handle_nanosleep, handle_clock_nanosleep, handle_futex;
 void wake_changed_futexes(void);
+void wake_one_waiter(struct thread *waker, uint64_t address);
 
 /* tracing.c */
 enum { GONE = -1, TIMER_TICK = -3 };
@@ -640,6 +671,7 @@ void interrupt_call(struct thread *thread, bool may_restart);
 handler handle_preadv2, handle_pwritev2, handle_copy_file_range, handle_splice, handle_mmap, handle_mprotect;
 
 /* yield-points.c */
+bool has_yield_points(void);
 void add_yield_point(uint64_t address);
 bool is_at_yield_point(const struct thread *thread);
 void update_breakpoints(struct thread *thread);

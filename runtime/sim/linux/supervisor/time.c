@@ -180,6 +180,15 @@ static void wake_futex(struct thread *thread, bool wakes_all) {
   if (count > 0) give_way_to_woken(thread);
 }
 
+/* Completes a private FUTEX_WAKE of one thread, from which the waker has already returned. */
+void wake_one_waiter(struct thread *waker, uint64_t address) {
+  waker->call = (struct call){SYS_futex, {address, FUTEX_WAKE_PRIVATE, 1}};
+  struct thread *waiter = choose_waiter(waker);
+  if (waiter == NULL) return;
+  finish_call(waiter, 0);
+  wake(waiter);
+}
+
 static void requeue_if_unchanged(struct thread *thread) {
   if (futex_equals(thread, thread->call.arguments[5])) wake_futex(thread, true);
   else proceed(thread);
@@ -188,6 +197,7 @@ static void requeue_if_unchanged(struct thread *thread) {
 void handle_futex(struct thread *thread) {
   int operation = thread->call.arguments[1] & FUTEX_CMD_MASK;
   bool is_private = thread->call.arguments[1] & FUTEX_PRIVATE_FLAG;
+  allow_fast_wakes(thread);
   if (operation == FUTEX_WAIT || operation == FUTEX_WAIT_BITSET) wait_on_futex(thread, operation == FUTEX_WAIT_BITSET);
   else if (operation == FUTEX_WAKE) wake_futex(thread, !is_private);
   else if (operation == FUTEX_WAKE_BITSET || operation == FUTEX_REQUEUE) wake_futex(thread, true);

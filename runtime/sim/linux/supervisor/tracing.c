@@ -42,6 +42,7 @@ int await_stop_or_tick(pid_t id) {
     pid_t changed = waitpid(-1, &status, __WALL);
     if (changed < 0 && errno == EINTR) return TIMER_TICK;
     check(changed, "wait for a thread");
+    replay_fast_calls(changed);
     if (!WIFSTOPPED(status)) {
       struct thread *ended = find_thread(changed);
       if (ended != NULL) remove_thread(ended, status);

@@ -37,6 +37,10 @@ static bool is_among_points(uint64_t address, int count) {
   return false;
 }
 
+bool has_yield_points(void) {
+  return point_count > 0;
+}
+
 void add_yield_point(uint64_t address) {
   if (point_count < BREAKPOINTS_MAX && !is_among_points(address, point_count)) points[point_count++] = address;
 }

@@ -1,5 +1,6 @@
 /* The machine code that runs inside programs on x86-64. See ../injection.c. */
 #include "../supervisor.h"
+#include <stddef.h>
 
 uint64_t address_space_end(void) {
   return 0x7ffffffff000;
@@ -9,6 +10,13 @@ uint64_t address_space_end(void) {
 uint64_t shared_page_address(void) {
   return 0x7ffff8000000;
 }
+
+#define ASSERT_OFFSET(field, offset) _Static_assert(offsetof(struct shared_page, field) == offset, "the code below has this offset")
+ASSERT_OFFSET(fast.transfers, 1080);
+ASSERT_OFFSET(fast.scratch, 1104);
+ASSERT_OFFSET(fast.calls, 1168);
+ASSERT_OFFSET(fast.cookies, 1936);
+_Static_assert(sizeof(struct shared_page) <= 4096 && FAST_DESCRIPTORS == 256, "the code below has these sizes");
 
 __asm__(
   ".pushsection .rodata\n"
@@ -39,6 +47,40 @@ __asm__(
   // Returns ENOSYS, after which the C library makes a system call.
   "code_missing:\n"
   "  mov $-38, %rax; ret\n"
+  // See ../fast-calls.c. Both routines return to Go's own call, or skip it. A call may overwrite rcx and r11, so they can too.
+  ".set PAGE, injected_code - 4096; .set TRANSFERS, PAGE + 1080; .set WAKES, PAGE + 1088; .set COUNT, PAGE + 1096\n"
+  ".set SCRATCH, PAGE + 1104; .set CALLS, PAGE + 1168; .set COOKIES, PAGE + 1936\n"
+  ".globl code_go_transfer, code_go_futex, code_after_fast_call\n"
+  "code_go_transfer:\n"
+  "  mov %rsi, %r10; mov %rdi, %rdx; mov %rcx, %rsi; mov %rbx, %rdi\n"               // The moves that were replaced.
+  "  cmp $1, %rax; jbe 1f; cmp $20, %rax; jne 2f\n"                                  // Only read, write, and writev,
+  "1:cmpq $0, TRANSFERS(%rip); jle 2f; test %rdx, %rdx; jz 2f; cmp $256, %rdi; jae 2f\n"
+  "  lea COOKIES(%rip), %rcx; cmpq $0, (%rcx, %rdi, 8); je 2f\n"                     // and only on a known stream.
+  "  mov %rax, SCRATCH(%rip); mov %rsi, SCRATCH + 8(%rip); mov %rdx, SCRATCH + 16(%rip)\n"
+  "  mov %r10, SCRATCH + 24(%rip); mov %r8, SCRATCH + 32(%rip)\n"
+  "  lea SCRATCH + 40(%rip), %r10; movq $0, (%r10); lea 8(%r10), %r8; movq $8, (%r8)\n"
+  "  mov $55, %eax; mov $1, %esi; mov $57, %edx; call fast_call\n"                   // getsockopt(SO_COOKIE)
+  "  mov $72, %eax; mov $3, %esi; call fast_call; mov %rax, %r11\n"                  // fcntl(F_GETFL)
+  "  mov SCRATCH(%rip), %rax; mov SCRATCH + 8(%rip), %rsi; mov SCRATCH + 16(%rip), %rdx\n"
+  "  mov SCRATCH + 24(%rip), %r10; mov SCRATCH + 32(%rip), %r8\n"
+  "  test $0x800, %r11d; jz 2f\n"                                                    // O_NONBLOCK
+  "  lea COOKIES(%rip), %rcx; mov SCRATCH + 40(%rip), %r11; cmp %r11, (%rcx, %rdi, 8); jne 2f\n"
+  "  decq TRANSFERS(%rip); call log_fast_call; addq $2, (%rsp)\n"
+  "fast_call:\n"
+  "  syscall\n"
+  "code_after_fast_call:\n"
+  "2:ret\n"
+  "code_go_futex:\n"
+  "  mov 40(%rsp), %r8; mov 48(%rsp), %r9d; mov $202, %eax\n"                        // The moves that were replaced.
+  "  cmp $129, %esi; jne 1f; cmp $1, %edx; jne 1f; cmpq $0, WAKES(%rip); jle 1f\n"   // Only FUTEX_WAKE_PRIVATE of one thread,
+  "  mov PAGE(%rip), %rcx; add $1000, %rcx; cmp PAGE + 8(%rip), %rcx; jg 1f\n"       // and only within the slice.
+  "  movq $0, TRANSFERS(%rip)\n"                                                     // A wake draws random numbers.
+  "  decq WAKES(%rip); call log_fast_call; addq $2, (%rsp); mov $1, %eax\n"          // Go only checks that it has not failed.
+  "1:ret\n"
+  // Takes the call's time. The count changes last, because the supervisor may interrupt this code.
+  "log_fast_call:\n"
+  "  addq $1000, PAGE(%rip); imul $24, COUNT(%rip), %rcx; lea CALLS(%rip), %r11; add %r11, %rcx\n"
+  "  mov %rax, (%rcx); mov %rdi, 8(%rcx); mov PAGE(%rip), %r11; mov %r11, 16(%rcx); incq COUNT(%rip); ret\n"
   // Executes r12 of `struct call` from rbx on, or up to one that fails, and leaves the last result in r13.
   "code_script:\n"
   "  mov (%rbx), %rax\n"
