@@ -27,6 +27,9 @@ interface Measurement {
   readonly runs: number;
 }
 
+/** A series would otherwise start a worker for each core, and each of them has to warm up. */
+const onOneCore = `--require=${resolve('cli/testing/one-core.cjs')}`;
+
 const episodes = resolve('dev/bench/testing/typical-episodes.yaml');
 
 /**
@@ -34,11 +37,11 @@ const episodes = resolve('dev/bench/testing/typical-episodes.yaml');
  * dominate. They record neither I/O sites nor coverage, which only the search measures.
  */
 const fixedRuns: Readonly<Record<string, readonly string[]>> = {
-  'short loads': '--runs 30 --time-limit 1 --rate 40'.split(' '),
-  'faults with restarts': '--runs 12 --time-limit 10 --rate 10 --nemesis kill,partition --nemesis-interval 2'.split(
+  'short loads': '--runs 45 --time-limit 1 --rate 40'.split(' '),
+  'faults with restarts': '--runs 18 --time-limit 10 --rate 10 --nemesis kill,partition --nemesis-interval 2'.split(
     ' ',
   ),
-  episodes: [...'--runs 12 --time-limit 7 --schedule'.split(' '), episodes],
+  episodes: [...'--runs 18 --time-limit 7 --schedule'.split(' '), episodes],
 };
 
 /** Each build chooses these runs by itself, so only their average is comparable. */
@@ -76,7 +79,7 @@ async function variantsOf(build: string): Promise<readonly Variant[]> {
 async function measure(build: string, cwd: string, args: readonly string[]): Promise<Measurement> {
   const store = mkdtempSync(join(tmpdir(), 'ftest-bench-'));
   const common = ['--runtime', 'sim', '--seed', '1', '--no-report', '--json', '--store', store];
-  const command = execa(process.execPath, [mainOf(build), ...args, ...common], { cwd, reject: false });
+  const command = execa(process.execPath, [onOneCore, mainOf(build), ...args, ...common], { cwd, reject: false });
   const { cpuS } = await costOf(command).finally(() => rmSync(store, { recursive: true }));
   const { stdout, stderr, exitCode } = await command;
   const { runs, controlNoticedBy, findings = [] } = JSON.parse(stdout || '{}');
