@@ -82,9 +82,10 @@ async function measure(build: string, cwd: string, args: readonly string[]): Pro
   const command = execa(process.execPath, [onOneCore, mainOf(build), ...args, ...common], { cwd, reject: false });
   const { cpuS } = await costOf(command).finally(() => rmSync(store, { recursive: true }));
   const { stdout, stderr, exitCode } = await command;
-  const { runs, controlNoticedBy, findings = [] } = JSON.parse(stdout || '{}');
+  const { runs, controlNoticedBy, findings = [], failed = 0 } = JSON.parse(stdout || '{}');
   if (runs === undefined) throw new Error(`ftest ${args.join(' ')} exited with ${exitCode}: ${stderr}`);
   if (findings.length > 0) console.log(`  the time of ${basename(build)} includes the work on a finding`);
+  if (failed > 0) console.log(`  a violation ended the series of ${basename(build)}, so the runs may not be the same`);
   // A search counts its other self-checks, but not its control.
   return { cpuS, runs: runs + Number(controlNoticedBy !== undefined) };
 }
