@@ -1,7 +1,7 @@
 /**
  * Workloads for a store that may offer only a write and a read. Most ops contend for one *shared key*, which reveals stale reads. The
  * other writes each get a key of their own, so that no later write can hide their loss. At the end, every node is asked for the keys.
- * All written values are unique.
+ * With `overwrites`, some writes replace the value of an old key, which a faulty compaction may bring back. All written values are unique.
  */
 import type { Checker } from '../checkers/checker.ts';
 import { linearizable } from '../checkers/linearizable/linearizable.ts';
@@ -78,17 +78,25 @@ function writeOfNewKey(context: Context): OpDraft {
   return { f: 'write', key: number, value: number };
 }
 
-function nextOp(context: Context, readPercent: number, canDelete: boolean): OpDraft {
+interface Mix {
+  readonly readPercent: number;
+  readonly overwritePercent: number;
+  readonly canDelete: boolean;
+}
+
+function nextOp(context: Context, { readPercent, overwritePercent, canDelete }: Mix): OpDraft {
   const random = context.stream(stream);
   const { shared, sharedValue, hasCas, written, deleted } = keysOf(context);
   const earlier = written.length === 0 ? shared : random.pick(written);
   if (random.below(100) < readPercent) return readOf(random.chance(1, 5) ? earlier : shared);
   // Deletes are not unique, so they would make the shared key costly to check.
-  const mayDelete = canDelete && earlier !== shared && !deleted.has(earlier);
-  if (mayDelete && random.chance(1, 8)) {
+  const isOld = earlier !== shared && !deleted.has(earlier);
+  if (canDelete && isOld && random.chance(1, 8)) {
     const key = random.chance(1, 4) ? freshNumber(context) : earlier;
     return { f: 'write', key, value: null };
   }
+  if (isOld && overwritePercent > 0 && random.below(100) < overwritePercent)
+    return { f: 'write', key: earlier, value: freshNumber(context) };
   if (random.chance(1, 2)) return writeOfNewKey(context);
   const value = freshNumber(context);
   const isCas = hasCas && sharedValue !== null && random.chance(1, 2);
@@ -96,9 +104,9 @@ function nextOp(context: Context, readPercent: number, canDelete: boolean): OpDr
 }
 
 function partsOf({ spec, canDelete = false }: Setting, usualReadPercent: number, checkers: Checker[]): WorkloadParts {
-  const { reads: readPercent = usualReadPercent } = specOptions(spec);
+  const { reads: readPercent = usualReadPercent, overwrites: overwritePercent = 0 } = specOptions(spec);
   return {
-    generator: each((context) => nextOp(context, readPercent, canDelete)),
+    generator: each((context) => nextOp(context, { readPercent, overwritePercent, canDelete })),
     watch: (context, event) => keysOf(context).record(context, event),
     // The read comes first, because a write would hide that a new leader cannot serve reads by itself.
     probes: [

@@ -203,6 +203,14 @@ const rows = {
     isExplored: true,
     misuse: needsWorkload('registers and queues', workloadsWithReadShare),
   },
+  overwrites: {
+    flags: '--overwrites <percent>',
+    group: 'Workload',
+    help: 'the percentage of writes that replace the value of an old key, as compactions need (default: 0)',
+    commands: ['test', 'explore'],
+    isExplored: true,
+    misuse: needsWorkload('stores of keys', ['key-value']),
+  },
   delivery: {
     flags: '--delivery <guarantee>',
     group: 'Workload',

@@ -33,6 +33,7 @@ export const specOptionTypes = {
   values: types.oneOf(['small', 'distinct']),
   keyCount: count,
   reads: types.numberBetween('a percentage', 0, 100),
+  overwrites: types.numberBetween('a percentage', 0, 100),
   delivery: types.oneOf(['exactly-once', 'at-least-once', 'at-most-once'] as const),
   keyDist: types.oneOf(['exponential', 'uniform', 'zipf']),
   keyDistBase: count,

@@ -154,3 +154,22 @@ test('a situation that gets no crashes is not said to lack file operations', () 
   expect(summary).toMatch(/restart after a disk error +reached\n/);
   expect(summary).toMatch(/recovery of all nodes +reached, with no file operation to crash at\n/);
 });
+
+test('the recurrence of the interrupted work gets a second crash at the same call, and at its last one', () => {
+  const work = at('open /new', 'rename /new to /table', 'unlink /log').map((each) => ({ ...each, isInStart: false }));
+  const beforeLastEntry = (report) => {
+    const [hit, ...later] = report.fileOperations;
+    const isContinued = hit.fault && report.injected.at(-1).fault.f === 'kill';
+    const recurrence = later.map((each, index) => ({
+      ...each,
+      atNs: 1e9 + index * 1e6,
+      dueNs: 1e9 + index * 1e6 - 5e7,
+    }));
+    return isContinued ? { ...report, fileOperations: [hit, ...recurrence] } : report;
+  };
+  const { specs } = search({ ...server, nemeses: ['kill'] }, () => work, { change: beforeLastEntry });
+  const pairs = specs.map(({ schedule }) =>
+    schedule.faults.flatMap((entry) => /io:(\w+)/.exec(entry)?.[1] ?? []).join(),
+  );
+  expect(pairs).toEqual(expect.arrayContaining(['open,open', 'open,unlink', 'rename,rename', 'rename,unlink']));
+});

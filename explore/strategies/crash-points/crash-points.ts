@@ -13,11 +13,21 @@ import type { Candidate, Entry } from '../../corpus/entry.ts';
 import type { JobReport } from '../../runs/job.ts';
 import { FairQueue, type QueueState } from '../../scheduler/fair-queue.ts';
 import type { Strategy } from '../../scheduler/strategy.ts';
+import { entriesOf } from '../../space/site-schedules.ts';
 import { type ProgramContext, whyTurnedOff } from '../context.ts';
 import type { CrashKind } from '../situations/situations.ts';
 import { whyNoSituations } from '../situations/untried.ts';
 import { type Crash, nodesDownAt, runWith, type Sequel } from './crash-runs.ts';
-import { type CrashPoint, keyOf, type Phase, pointsOf, rankOf, sequenceOf, type VisitedPoint } from './points.ts';
+import {
+  type CrashPoint,
+  keyOf,
+  type Phase,
+  pointsOf,
+  rankOf,
+  rareWorkAmong,
+  sequenceOf,
+  type VisitedPoint,
+} from './points.ts';
 
 export interface CrashPointCoverage extends CrashPoint {
   /** The kinds of crash that have hit a node there. */
@@ -59,6 +69,8 @@ interface PointRecord {
 interface Attempt extends Omit<Crash, 'stage' | 'visit'> {
   readonly source: Source;
   readonly record: PointRecord;
+  /** Set if the run has crashed at the point before, and this crash hits the recurrence of its work. */
+  readonly isSecond?: boolean;
   /** If the crash misses the first, the next is tried. */
   readonly visits: readonly FileOperation[];
   readonly rank: number;
@@ -85,6 +97,7 @@ const demotions = {
   perContext: 0.5,
   perDoubledLoad: 0.5,
   lessLikelySequel: 0.75,
+  /** Twice for a power failure, which leaves less behind. */
   continued: 1,
 };
 
@@ -196,7 +209,7 @@ export class CrashPoints implements Strategy {
       ownRank +
       repetitionRank * record.sources++ +
       demotions.perContext * (this.#contexts.get(sequenceOf(point))! - 1) +
-      demotions.perDoubledLoad * Math.log2(Math.max(1, opsBefore(spec, first) / cheapOpsMax)) +
+      demotions.perDoubledLoad * (32 - Math.clz32(opsBefore(spec, first) / cheapOpsMax)) +
       (point.situation === undefined || first.node === (subject ?? first.node) ? 0 : demotions.otherNode);
     // The second time, the work has the results of the first to replace.
     const prefersSecond = second !== undefined && opsBefore(spec, second) <= cheapOpsMax;
@@ -211,17 +224,19 @@ export class CrashPoints implements Strategy {
     ];
     return sequels.flatMap(([sequel, chosen, demotion]) =>
       (chosen.length === 0 ? [] : kinds).map((kind) => {
-        const ofKind = kind === 'kill' ? 0 : demotions.powerFailure;
+        const ofKind = kind === 'kill' ? 0 : sequel === 'continued' ? demotions.continued : demotions.powerFailure;
         return { source, record, spec, visits: chosen, down, kind, sequel, rank: rank + demotion + ofKind };
       }),
     );
   }
 
   #queue(attempt: Attempt): void {
-    const { source, record, spec, visits, kind, sequel, rank } = attempt;
-    const key = [keyOf(record.point), kind, sequel, spec.seed, visits[0]!.atNs].join();
-    const group = [source.situation, sequel, Math.floor(rank / repetitionRank)].join();
-    this.#pending.addOnce(key, attempt, { rank, group, itemsPerRank: attemptsPerRank });
+    const { source, record, spec, visits, kind, sequel, rank, isSecond } = attempt;
+    const key = [keyOf(record.point), kind, sequel, isSecond, spec.seed, visits[0]!.atNs].join();
+    const group = [source.situation, sequel, isSecond, Math.floor(rank / repetitionRank)].join();
+    // A second crash completes an attempt that has already had its turn.
+    const itemsPerRank = isSecond ? Number.POSITIVE_INFINITY : attemptsPerRank;
+    this.#pending.addOnce(key, attempt, { rank, group, itemsPerRank });
   }
 
   propose(): Candidate | undefined {
@@ -249,11 +264,25 @@ export class CrashPoints implements Strategy {
       if (others.length > 0) this.#queue({ ...attempt, visits: others });
       return;
     }
+    if (sequel === 'continued') this.#queueSecondCrashes(attempt, entry, restartNs);
     // Later writes may hide the damage of a continued run, and a run without a verdict has checked nothing.
-    const hasVerdict = entry.report.validWhole > 0 || entry.report.findings.length > 0;
-    if (sequel === 'continued') return;
-    if (hasVerdict) record.crashes.add(kind);
+    if (sequel === 'continued' || attempt.isSecond) return;
+    if (entry.report.validWhole > 0 || entry.report.findings.length > 0) record.crashes.add(kind);
     source.tally.crashedSites.add(visit!.site);
     this.add({ ...source, subject: visit!.node, phase: { fromNs: restartNs } }, entry);
+  }
+
+  /** The work may trust or overwrite what the first crash has left, and its next occurrence may repair that damage. */
+  #queueSecondCrashes(attempt: Attempt, { spec, report }: Entry, restartNs: number): void {
+    if (report.findings.length > 0) return;
+    const [{ node, site }] = attempt.visits as [FileOperation];
+    const later = (report.fileOperations ?? []).filter(
+      (each) => each.node === node && each.atNs > restartNs && each.atNs < entriesOf(spec).at(-1)!.at,
+    );
+    const isAffected = (each: FileOperation): boolean =>
+      each.site === site || !this.#contexts.has(sequenceOf({ site: each.site, after: each.after }));
+    const work = rareWorkAmong(later).find((operations) => operations.some(isAffected)) ?? [];
+    for (const visit of [work.find((each) => each.site === site), work.at(-1)])
+      if (visit !== undefined) this.#queue({ ...attempt, spec, visits: [visit], sequel: 'checked', isSecond: true });
   }
 }

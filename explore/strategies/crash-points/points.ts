@@ -2,6 +2,7 @@
 
 import { groupBy } from '../../../checkers/group-by.ts';
 import type { FileOperation } from '../../../harness/recording/file-operations.ts';
+import { nsPerMs } from '../../../history/time-units.ts';
 
 /** A file operation in its context, directly after which a search crashes a node. */
 export interface CrashPoint {
@@ -34,7 +35,12 @@ export const keyOf = ({ site, context, situation, after, afterLog }: CrashPoint)
   [context, situation, site, after, afterLog].join('\n');
 
 /** Is the same for a point in all of its contexts. */
-export const sequenceOf = ({ site, after, afterLog }: CrashPoint): string => [site, after, afterLog].join('\n');
+export const sequenceOf = ({
+  site,
+  after,
+  afterLog,
+}: { readonly [Field in 'site' | 'after' | 'afterLog']?: string | undefined }): string =>
+  [site, after, afterLog].join('\n');
 
 function pointOf({ site, atNs, isInStart, isRoutine, after }: FileOperation, phase: Phase | undefined): CrashPoint {
   const sequence = { site, ...(after !== undefined && { after }) };
@@ -63,6 +69,20 @@ export function pointsOf(operations: readonly FileOperation[], phase: Phase | un
     point: all[0]!.point,
     visits: all.map(({ visit }) => visit),
   }));
+}
+
+/** A longer pause separates two pieces of rare work. */
+const pauseNsMax = 50 * nsPerMs;
+
+/** Groups the operations of one node that are neither routine nor part of a start into pieces of work, such as compactions. */
+export function rareWorkAmong(operations: readonly FileOperation[]): readonly (readonly FileOperation[])[] {
+  const pieces: FileOperation[][] = [];
+  for (const operation of operations.filter(({ isRoutine, isInStart }) => !isRoutine && !isInStart)) {
+    const piece = pieces.at(-1);
+    if (piece !== undefined && operation.atNs - piece.at(-1)!.atNs <= pauseNsMax) piece.push(operation);
+    else pieces.push([operation]);
+  }
+  return pieces;
 }
 
 /** These calls destroy or replace data, and often leave a state that lasts only for an instant. Most syncs and writes only add to it. */

@@ -83,7 +83,10 @@ const writeLoads = [
   { ops: 40_000, rank: 8 },
 ] as const;
 
-const readPercentAmongWrites = 5;
+const writeOptionsOf = (workload: string): OptionValues => ({
+  ...(workloadsWithReadShare.includes(workload) && { reads: 5 }),
+  ...(workload === 'key-value' && { overwrites: 30 }),
+});
 
 const mayLosePower = (space: SearchSpace): boolean =>
   allowedNemesesOf(space).includes('lose-unfsynced') && !space.fixed.has('loseUnfsynced');
@@ -132,8 +135,7 @@ function specOf(situation: Situation, choices: Choices, space: SearchSpace, rand
   const options: OptionValues = {
     targetOption: tuning.join(','),
     ...(hasXfs && { diskModel: 'xfs' }),
-    ...(situation.prefersWrites &&
-      workloadsWithReadShare.includes(chosen.workload) && { reads: readPercentAmongWrites }),
+    ...(situation.prefersWrites && writeOptionsOf(chosen.workload)),
   };
   const tuned = withChosenOptions(chosen, options, space.base);
   // The disk model reveals the writes of native programs. It changes the timing, so a run needs it before a power failure is added.
