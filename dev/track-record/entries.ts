@@ -55,7 +55,7 @@ export const raftStore: Release = {
     'cp "$SOURCES/hashicorp-raft/main.go" . && go mod init store && go get github.com/hashicorp/raft@v1.7.3 github.com/hashicorp/raft-boltdb/v2@v2.3.1 && CGO_ENABLED=0 go build -mod=mod -o bin/raft-store',
 };
 const snapshotLoop =
-  'hraft --runtime sim --config dev/track-record/hashicorp-raft/ftest.config.ts --schedule dev/track-record/hashicorp-raft/snapshot-loop.yaml --seed 1';
+  'hraft --runtime sim --config dev/track-record/hashicorp-raft/ftest.config.ts --schedule dev/track-record/hashicorp-raft/snapshot-loop.yaml --seed 2';
 const antietcd = npm('antietcd', '1.3.1');
 const libraryRelease = (name: string): Release => releaseOf(libraryBugs.find((bug) => bug.name === name)!);
 const mariadb = debian('mariadb', '10.11', [
@@ -423,8 +423,9 @@ export const entries: readonly Entry[] = [
     kind: 'missed',
     title: 'NATS: a flipped bit loses messages',
     about: `Jepsen lost messages from the middle of a stream by flipping bits on a minority of servers
-      ([issue 7549](https://github.com/nats-io/nats-server/issues/7549)). Its streams had hundreds of thousands of messages,
-      and this schedule's has about a thousand. The bit hits the message block, but no final read lacks a message.`,
+      ([issue 7549](https://github.com/nats-io/nats-server/issues/7549)). This schedule's bit hits the message block, but no
+      final read lacks a message. [Another schedule](#why-they-were-missed) reproduces the loss with a graceful stop and a
+      second restart.`,
     command: 'nats --runtime namespace --schedule docs/examples/nats-damaged-block.yaml',
     affected: nats('2.12.1'),
     onAffected: 'valid in 1 of 1 runs, and in one run with 12 random bit flips and truncations.',
@@ -437,7 +438,8 @@ export const entries: readonly Entry[] = [
     about: `Redis did not sync the folder after it renamed the manifest of its append-only files
       ([pull request 10737](https://github.com/redis/redis/pull/10737)). ftest's
       [disk model](reference/faults.md#disk-faults) follows ext4, on which a sync of a newer file also persists earlier
-      renames, and Redis syncs such a file before it acknowledges a write.`,
+      renames, and Redis syncs such a file before it acknowledges a write. [A schedule](#why-they-were-missed) reproduces the
+      loss with \`--disk-model posix\`.`,
     command:
       'redis --runtime namespace --nodes 1 --workload set --target-option appendfsync=always,auto-aof-rewrite-min-size=4096 --nemesis lose-unfsynced --nemesis-interval 3 --time-limit 20 --seed 1',
     affected: redis('7.0.0'),
