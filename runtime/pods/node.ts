@@ -57,6 +57,8 @@ export interface Incarnation {
 
 export abstract class PodNode extends RealNode<Incarnation> {
   readonly pod: Pod;
+  /** The number of its incarnations so far. */
+  startCount = 0;
   #sandbox: Sandbox;
   protected readonly callbacks: ClusterCallbacks;
   /** Prevents a double start when a heal and a planned restart coincide. */
@@ -99,6 +101,7 @@ export abstract class PodNode extends RealNode<Incarnation> {
     });
     const incarnation: Incarnation = { ended: attached.ended, hasEnded: false };
     this.incarnation = incarnation;
+    this.startCount++;
     const settled = attached.ended
       .then(() => this.#handleExit(incarnation))
       .catch((error) => this.callbacks.fail(error));

@@ -39,6 +39,13 @@ test('does not wait for a call that hangs, and counts one that a kill interrupts
   expect(signals.map(({ aborted }) => aborted)).toEqual([true, true]);
 });
 
+test('a call that fails after its node has restarted counts as interrupted', async () => {
+  const { nodes, operations, start } = setUp(() => new Promise(() => {}));
+  start();
+  nodes[0].startCount = 2;
+  expect(await operations.end()).toMatchObject([{ interrupted: 1 }, { failed: 1 }]);
+});
+
 test.each([
   [{ ok: 0, failed: 3, interrupted: 0 }, 'unknown'],
   [{ ok: 1, failed: 3, interrupted: 0 }, true],

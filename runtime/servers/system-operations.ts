@@ -12,7 +12,7 @@ import type { SystemNode } from './system-node.ts';
 
 const answerTimeoutMs = 10_000;
 
-type Node = Pick<SystemNode, 'id' | 'up' | 'endpoint' | 'log'>;
+type Node = Pick<SystemNode, 'id' | 'up' | 'startCount' | 'endpoint' | 'log'>;
 type Counts = { -readonly [Field in keyof OperationCalls]: OperationCalls[Field] };
 
 export class SystemOperations {
@@ -54,6 +54,7 @@ export class SystemOperations {
   }
 
   async #call(operation: SystemOperation, node: Node, ended: AbortSignal, counts: Counts): Promise<void> {
+    const { startCount } = node;
     try {
       await withTimeout(answerTimeoutMs, async (timeout) => {
         const signal = AbortSignal.any([timeout, ended]);
@@ -61,7 +62,8 @@ export class SystemOperations {
       });
       counts.ok++;
     } catch (error) {
-      counts[node.up ? 'failed' : 'interrupted']++;
+      // A power failure resets no connection, so the call fails only after the restart.
+      counts[node.up && node.startCount === startCount ? 'failed' : 'interrupted']++;
       if (error instanceof IntegrityViolation) node.log(error.asAssertion(operation.name));
       const reason = describeError(error);
       if (reason !== counts.error) node.log(`the operation ${operation.name} failed on ${node.id}: ${reason}`);
