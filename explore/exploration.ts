@@ -174,10 +174,9 @@ export class Exploration {
   /** Whether the next plan is due. The caller must make it before it records any further reports. */
   get isPlanDue(): boolean {
     const unfinished = this.#unfinished;
-    return (
-      unfinished.every(({ kind }) => kind === 'round') &&
-      unfinished.length <= unfinishedRoundsBefore(this.plannedRounds)
-    );
+    if (unfinished.length === 0) return true;
+    const mayOverlap = unfinished.every(({ kind }) => kind === 'round') && !this.selfChecks.areDue;
+    return mayOverlap && unfinished.length <= unfinishedRoundsBefore(this.plannedRounds);
   }
 
   /** Returns the next jobs: an earlier search's failed runs, a single run that must precede all others, self-checks, or else the rest of a round. */
@@ -188,7 +187,7 @@ export class Exploration {
     }
     const planned = this.#planned;
     const opening = this.#portfolio.opening?.(planned.jobs);
-    const checks = opening === undefined && this.#unfinished.length === 0 ? this.selfChecks.plan() : [];
+    const checks = opening === undefined ? this.selfChecks.plan() : [];
     if (checks.length > 0) {
       this.#unfinished.push({ kind: 'self-checks', turns: [], endsRound: false });
       return checks;

@@ -14,7 +14,7 @@ const violation = { checker: 'set', kind: 'lost', reason: '', isVisible: true };
 const policy = { forMs: 1e6, graceMs: 1000, reportsLateJobs: true, afterFinding: 'finish-round' };
 
 /** Ends the running jobs one by one in a random order. Their coverage depends on their settings, so that it steers later rounds. */
-async function searchWith(width, { rounds, fails = () => false }) {
+async function searchWith(width, { rounds, fails = () => false, throws = () => false }) {
   const random = randomStream(width, 'workers');
   const [started, running, found] = [[], [], []];
   let runningMax = 0;
@@ -23,7 +23,8 @@ async function searchWith(width, { rounds, fails = () => false }) {
     findings: fails(job) ? [{ spec: job.spec, violation: { ...violation, checker: `check ${job.before}` } }] : [],
   });
   const run = ({ job }) =>
-    new Promise((resolve) => {
+    new Promise((resolve, reject) => {
+      if (throws(job)) return reject(new Error('broken'));
       started.push(job);
       runningMax = Math.max(
         runningMax,
@@ -52,4 +53,10 @@ test('a search that ends at a finding ignores the rounds that have begun after i
   expect(many.started.length).toBeGreaterThan(one.started.length);
   expect(one).toMatchObject({ found: ['check 154', 'check 155'], progress: { rounds: 13, longRuns: 156 } });
   expect([many.found, many.progress]).toEqual([one.found, one.progress]);
+});
+
+test('an error in a later round does not replace the finding of an earlier one', async () => {
+  const options = { rounds: 20, fails: ({ before }) => before === 154, throws: ({ before }) => before === 170 };
+  expect((await searchWith(64, options)).found).toEqual(['check 154']);
+  await expect(searchWith(64, { ...options, fails: () => false })).rejects.toThrow('broken');
 });

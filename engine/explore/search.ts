@@ -132,9 +132,13 @@ export class Search {
         else this.#lowerLimitsAfterFinding();
         if (this.#isDecided) return;
       }
+    } catch (error) {
+      this.#cancel.abort('unneeded');
+      throw error;
     } finally {
-      // The jobs in flight must end before the workers are closed.
+      // The jobs in flight must end before the workers are closed. Cancelling one costs its worker's warm-up.
       this.#limits.rounds = 0;
+      if (this.#unfinishedJobs().some(({ isHeavy }) => isHeavy)) this.#cancel.abort('unneeded');
       await Promise.all(this.#inFlight.splice(0).map(({ ended }) => ended));
       this.#stallDetector.release();
     }
@@ -217,13 +221,22 @@ export class Search {
       const isCertainToCount = !this.#endsWithRound || this.#inFlight[0]?.jobs === jobs;
       if (report !== undefined && isCertainToCount) this.#noteReport(report);
     };
-    const ended = Promise.allSettled(jobs.map((job, index) => this.#slots.use(() => perform(job, index))));
+    // An earlier round may still end the search with a finding, so an error waits for it.
+    const fail = (error: unknown): never => {
+      if (this.#inFlight[0]?.jobs === jobs) this.#cancel.abort('unneeded');
+      throw error;
+    };
+    const ended = Promise.allSettled(jobs.map((job, index) => this.#slots.use(() => perform(job, index).catch(fail))));
     return { jobs, reports, ended };
+  }
+
+  #unfinishedJobs(): readonly Job[] {
+    return this.#inFlight.flatMap(({ jobs, reports }) => jobs.filter((_, index) => reports[index] === undefined));
   }
 
   /** Returns the time that the slowest of the unfinished jobs may take. */
   #timeoutMs(): number {
-    const jobs = this.#inFlight.flatMap(({ jobs, reports }) => jobs.filter((_, index) => reports[index] === undefined));
+    const jobs = this.#unfinishedJobs();
     const marginMs = jobs.some(({ isHeavy }) => isHeavy) ? stuckHeavyMs : stuckMs;
     return jobs.reduce((longest, { spec }) => Math.max(longest, spec.timeLimitMs), 0) + marginMs;
   }
@@ -248,10 +261,7 @@ export class Search {
     } catch (error) {
       if (!this.#signal.aborted && endedWorker(error))
         return failedJob(job.spec, error.message, { error: packError(error) });
-      if (!this.#signal.aborted) {
-        this.#cancel.abort('unneeded');
-        throw error;
-      }
+      if (!this.#signal.aborted) throw error;
       const isLate = !this.#session.signal.aborted && this.#cancel.signal.reason !== 'unneeded';
       const isExcused = job.isHeavy === true && this.#cancel.signal.reason !== 'stalled';
       if (isLate && !isExcused && this.#policy.reportsLateJobs) this.abandoned.push(job);

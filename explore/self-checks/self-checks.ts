@@ -26,6 +26,11 @@ export class SelfChecks {
     return [this.formation ?? [], this.control ?? []].flat();
   }
 
+  /** A check may become due late, as when a run first shows that the nodes replicate. */
+  get areDue(): boolean {
+    return this.#all.some(({ job }) => job !== undefined);
+  }
+
   /** Returns nothing once all checks are complete. */
   plan(): readonly Job[] {
     this.#planned = this.#all.filter(({ job }) => job !== undefined);

@@ -1,5 +1,5 @@
 /**
- * Tells the file operations of a run apart by what precedes them. A program makes the same call in many places, and a crash is safe after
+ * Distinguishes the file operations of a run by their predecessors. A program makes the same call in many places, and a crash is safe after
  * some and not after others. Stacks would identify the place, but an interpreter has the same stack for all of them.
  */
 

@@ -2,6 +2,7 @@
 
 import { checkSafely, type Verdict } from '../../checkers/checker.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
+import { properties } from '../../checkers/properties/index.ts';
 import { lineOfPhase } from '../../checkers/properties/phases.ts';
 import { displayCount, displayList, displayText } from '../../history/display.ts';
 import { History } from '../../history/history.ts';
@@ -49,6 +50,11 @@ export function floodGapOf({ atNs, nodes, log }: Flood): RunGap {
 /** Without the phase `final-reads`, these checkers take the last reads of the history for final ones. */
 const assumingFinalReads = ['set', 'eventual-counter', 'final-reads'];
 
+/** Any other checker of a workload may be the user's, and may assume that the history is complete. */
+const isBuiltIn = (name: string): boolean =>
+  ['linearizable', 'list-append', 'rw-register'].includes(name) ||
+  properties.some(({ checker }) => checker({}).name === name);
+
 /** Keeps the violations that the history already shows. Those that the rest of the run might have refuted become unknown. */
 export function withoutPrematureVerdicts(
   verdicts: Readonly<Record<string, Verdict>>,
@@ -69,6 +75,7 @@ export function withoutPrematureVerdicts(
     if (name === 'recovery') return valid === true || (valid === false && !haveProbesEnded);
     if (valid !== false) return false;
     if (name === 'stats') return true;
+    if (checkers.some((each) => each.name === name) && !isBuiltIn(name)) return true;
     if (hasFinalState) return false;
     if (!assumingFinalReads.includes(name)) return needsFinalReads(name);
     return !(findings as readonly Finding[] | undefined)?.some(({ kind }) => kind === 'unexpected');

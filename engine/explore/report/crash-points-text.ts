@@ -21,9 +21,11 @@ export const describeCrashes = (crashes: readonly string[]): string =>
 export function describeTriedPoints(points: Points = []): string {
   const tried = points.filter(({ isTried }) => isTried);
   if (points.length === 0) return '';
-  const count = tried.length === points.length ? 'each' : displayCount(tried.length);
-  const crashes = tried[0] === undefined ? 'all kinds of crash' : describeCrashes(tried[0].crashes);
-  return `${crashes} at ${count} of ${plural(points.length, 'crash point')}`;
+  const all = plural(points.length, 'crash point');
+  if (tried[0] === undefined) return `no complete test of any of ${all}`;
+  // Some workloads or settings may tolerate only kills.
+  const common = tried[0].crashes.filter((crash) => tried.every(({ crashes }) => crashes.includes(crash)));
+  return `${describeCrashes(common)} at ${displayCount(tried.length)} of ${all}`;
 }
 
 export function describeContext({ context, situation, after, afterLog }: CrashPointCoverage): string {

@@ -124,7 +124,8 @@ function inconclusiveRunsOf({ progress, doubts }: ExploreResults): readonly Limi
 /** Returns what no run has tested, the most important first. */
 export function untestedBy(results: ExploreResults): readonly Limit[] {
   const { progress, observations, skippedFaults, skippedWorkloads = [], unreached, crashPoints = [] } = results;
-  const untriedPoints = crashPoints.filter(({ isTried }) => !isTried);
+  const untriedPoints = crashPoints.filter(({ isTried, isUnreachable }) => !isTried && !isUnreachable);
+  const unreachablePoints = crashPoints.filter(({ isUnreachable }) => isUnreachable);
   const limitIf = (isTrue: unknown, text: string, remedy?: string): readonly Limit[] =>
     isTrue ? [{ text, remedy }] : [];
   return [
@@ -145,6 +146,10 @@ export function untestedBy(results: ExploreResults): readonly Limit[] {
       results.corpus === undefined
         ? 'Search longer with --for, or in several parts with --continue.'
         : 'The next search with --continue goes on with them.',
+    ),
+    ...limitIf(
+      unreachablePoints.length > 0,
+      `${plural(unreachablePoints.length, 'crash point')} that occurred only during another fault, such as ${unreachablePoints[0]?.site}.`,
     ),
     ...missedSituationsOf(results),
     ...limitIf(unreached.length > 0, `Unreached coverage points: ${listAtMost(unreached, namesListedMax)}.`),

@@ -83,7 +83,7 @@ function ftest(program, bug, command) {
 }
 
 test.each([
-  ['python', 'load', 'many writes'],
+  ['python', 'load', 'hundreds of writes'],
   ['node', 'start', 'recovery of all nodes'],
 ])(
   'a search of %s finds the window of a merge that is unsafe only in the context %s',

@@ -130,14 +130,14 @@ test('a point that comes before the previous fault is complete is listed, but ge
   });
   const { points, specs } = search(server, withoutRecovery(at('rename /a to /b')), { change: slowly });
   expect(specs).toEqual([]);
-  expect(points.coverage).toMatchObject([{ crashes: [], isTried: false }]);
+  expect(points.coverage).toMatchObject([{ crashes: [], isTried: false, isUnreachable: true }]);
 });
 
 test('a run that has failed gets no crashes', () => {
   const failing = (report) => ({ ...report, findings: [{}] });
   const { specs, situations } = search(server, () => at('rename /a to /b'), { change: failing });
   expect(specs).toEqual([]);
-  expect(describeSituations(situations.coverage)).toMatch(/many writes +reached; a run had a violation\n/);
+  expect(describeSituations(situations.coverage)).toMatch(/hundreds of writes +reached; a run had a violation\n/);
 });
 
 test('each situation counts its crashed file operations', () => {

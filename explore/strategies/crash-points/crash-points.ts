@@ -34,12 +34,14 @@ export interface CrashPointCoverage extends CrashPoint {
   readonly crashes: readonly string[];
   /** Whether it has had a kill, and also a power failure if the target must survive those. */
   readonly isTried: boolean;
+  /** Set if it occurred only while another fault was being injected, so that no crash could wait for it. */
+  readonly isUnreachable?: true;
 }
 
 /** The results of the crashes in one situation. */
 export interface CrashTally {
   hasViolation: boolean;
-  /** Those of each run are in the order of their visits. */
+  /** The sites of each run are in the order of their visits. */
   readonly sites: Set<string>;
   readonly crashedSites: Set<string>;
 }
@@ -109,16 +111,17 @@ const cheapOpsMax = 700;
 
 const opsBefore = ({ rate }: TestSpec, { atNs }: FileOperation): number => (rate * atNs) / nsPerS;
 
-/** A trigger cannot fire until the previous fault is complete, which takes a start at least a millisecond. */
+/** A trigger cannot fire until the previous fault is complete. A start needs at least a millisecond for that. */
 const isInjecting = ({ injected = [] }: JobReport, atNs: number): boolean =>
   injected.filter(({ at }) => at <= atNs).length % 2 === 1;
 
-/** Each visit that a trigger skips delays a native program by less than a millisecond. */
-const hasHit = ({ site, node, atNs, skip }: FileOperation, { fileOperations = [] }: JobReport): boolean =>
-  fileOperations.some(
-    (each) =>
-      each.fault && each.site === site && each.node === node && Math.abs(each.atNs - atNs) <= (1 + skip) * nsPerMs,
-  );
+/** A waiting trigger shifts a native program's time a little, and each visit that it skips delays the program further. */
+const toleranceNs = { base: 20_000, perSkip: 400_000 };
+
+function hasHit({ site, node, atNs, skip }: FileOperation, { fileOperations = [] }: JobReport): boolean {
+  const hits = fileOperations.filter((each) => each.fault !== undefined && each.site === site && each.node === node);
+  return hits.some((each) => Math.abs(each.atNs - atNs) <= toleranceNs.base + skip * toleranceNs.perSkip);
+}
 
 export class CrashPoints implements Strategy {
   readonly name = 'crash-points';
@@ -148,10 +151,11 @@ export class CrashPoints implements Strategy {
 
   /** The points in the order of their discovery. */
   get coverage(): readonly CrashPointCoverage[] {
-    return [...this.#records.values()].map(({ point, kinds, crashes }) => ({
+    return [...this.#records.values()].map(({ point, kinds, crashes, sources }) => ({
       ...point,
       crashes: [...crashes].sort(),
       isTried: kinds.every((kind) => crashes.has(kind)),
+      ...(sources === 0 && { isUnreachable: true }),
     }));
   }
 
@@ -213,7 +217,9 @@ export class CrashPoints implements Strategy {
       (point.situation === undefined || first.node === (subject ?? first.node) ? 0 : demotions.otherNode);
     // The second time, the work has the results of the first to replace.
     const prefersSecond = second !== undefined && opsBefore(spec, second) <= cheapOpsMax;
-    const [preferred, others] = prefersSecond ? [[second, first], [first]] : [visits, visits.slice(1)];
+    const [preferred, others] = prefersSecond
+      ? [[second, ...visits.slice(2), first], [first]]
+      : [visits, visits.slice(1)];
     const down = nodesDownAt(report.injected ?? [], first.atNs);
     const sequels: (readonly [Sequel, readonly FileOperation[], demotion: number])[] = [
       // Without nodes that are down, there is no other majority to bring back.
@@ -260,14 +266,16 @@ export class CrashPoints implements Strategy {
     const [visit, ...others] = visits;
     this.#pending.finish(attempt);
     source.tally.hasViolation ||= entry.report.findings.length > 0;
-    if (!hasHit(visit!, entry.report)) {
+    const { validWhole, findings } = entry.report;
+    // A run has no verdict if, for example, its load ends before an op has succeeded.
+    if (!hasHit(visit!, entry.report) || validWhole + findings.length === 0) {
       if (others.length > 0) this.#queue({ ...attempt, visits: others });
       return;
     }
     if (sequel === 'continued') this.#queueSecondCrashes(attempt, entry, restartNs);
-    // Later writes may hide the damage of a continued run, and a run without a verdict has checked nothing.
+    // Later writes may hide the damage of a continued run.
     if (sequel === 'continued' || attempt.isSecond) return;
-    if (entry.report.validWhole > 0 || entry.report.findings.length > 0) record.crashes.add(kind);
+    record.crashes.add(kind);
     source.tally.crashedSites.add(visit!.site);
     this.add({ ...source, subject: visit!.node, phase: { fromNs: restartNs } }, entry);
   }

@@ -78,9 +78,9 @@ const ranks = {
 
 /** The loads that provoke the rare work of a server. Only the first series has the larger ones, because of their cost. */
 const writeLoads = [
-  { ops: 700, rank: 0 },
-  { ops: 5600, rank: 1 },
-  { ops: 40_000, rank: 8 },
+  { name: 'hundreds of writes', ops: 700, rank: 0 },
+  { name: 'thousands of writes', ops: 5600, rank: 1 },
+  { name: 'tens of thousands of writes', ops: 40_000, rank: 8 },
 ] as const;
 
 const writeOptionsOf = (workload: string): OptionValues => ({
@@ -218,8 +218,8 @@ class Series {
     if (space.isReplicated && replicaIdsOf(space, size).length >= 3) return [];
     const needsLargeLoads = this.#number === 0 && space.tuningParameters.length === 0;
     return [
-      ...(needsLargeLoads ? writeLoads : [writeLoads[0]]).flatMap(({ ops, rank }) =>
-        this.#surveysOf({ size }, rank, () => [manyWritesOf(ops)]),
+      ...(needsLargeLoads ? writeLoads : [writeLoads[0]]).flatMap(({ name, ops, rank }) =>
+        this.#surveysOf({ size }, rank, () => [manyWritesOf(name, ops)]),
       ),
       ...this.#surveysOf({ size }, ranks.step, () => [longUptime]),
     ];

@@ -46,7 +46,7 @@ describe('the situations', () => {
       'catch-up that restores the majority',
       'election',
       'catch-up after an isolation',
-      'many writes',
+      'hundreds of writes',
       'long uptime',
       'catch-up after a crash',
       'recovery of all nodes',
@@ -57,7 +57,7 @@ describe('the situations', () => {
       'repeated operations',
     ]);
     expect(namesOf(surveysOf(0, { nemeses: ['kill'], sizes: [1] }))).toEqual([
-      'many writes',
+      'hundreds of writes',
       'long uptime',
       'recovery of all nodes',
     ]);
@@ -67,7 +67,7 @@ describe('the situations', () => {
     const fields = { isReplicated: false, replicas: ['n1'], nemeses: ['kill', 'partition', 'operation'] };
     expect(hasSituations(spaceWith(fields))).toBe(true);
     expect(namesOf(surveysOf(0, fields))).toEqual([
-      'many writes',
+      'hundreds of writes',
       'long uptime',
       'operation compact',
       'recovery of all nodes',
@@ -85,7 +85,7 @@ describe('the situations', () => {
   test('load a single node with ever more writes, unless tuning parameters start its rare work', () => {
     const loadsWith = (tuningParameters) =>
       surveysOf(0, { tuningParameters }).flatMap(({ situation, spec }) =>
-        situation.name === 'many writes' ? `${spec.nodes} ${(spec.rate * spec.timeLimitMs) / 1000}` : [],
+        situation.name.endsWith('of writes') ? `${spec.nodes} ${(spec.rate * spec.timeLimitMs) / 1000}` : [],
       );
     expect(loadsWith([])).toEqual(['1 700', '1 5600', '1 40000']);
     expect(loadsWith([{ name: 'log-size', min: 4, default: 1000 }])).toEqual(['1 700']);

@@ -158,6 +158,6 @@ test('the fixed release survives those crashes', async () => {
   const { stdout, stderr, code } = await explore('fixed', '--rounds 2 --verbose');
   expect(code, stdout + stderr).toBe(0);
   expect(stdout).toMatch(
-    /The runs reached \d of 17 situations:\n {2}operation compact +crashed at [3-9] of \d file op/,
+    /The runs reached \d of 19 situations:\n {2}operation compact +crashed at [3-9] of \d file op/,
   );
 });

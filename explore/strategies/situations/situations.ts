@@ -208,8 +208,8 @@ export const situationsOf = (stage: Stage): readonly Situation[] => [
 ];
 
 /** A count of writes or of bytes starts most of a server's rare work. The load is dense, so that writes overlap work in the background. */
-export const manyWritesOf = (ops: number): Situation => ({
-  name: 'many writes',
+export const manyWritesOf = (name: string, ops: number): Situation => ({
+  name,
   steps: [],
   fromMs: 0,
   lengthMs: (1000 * ops) / denseRate,

@@ -26,6 +26,10 @@ if (fs.existsSync(file) && process.env.ADDRESS.endsWith('2')) {
     socket.on('data', () => Date.now() < endMs && socket.write('x')).write('x');
   }
 }
+if (process.env.BUG === 'polls' && process.env.ADDRESS.endsWith('2')) {
+  const sockets = Array.from({ length: 8 }, () => net.connect(81, 'n1').setNoDelay().on('error', () => {}).resume());
+  setInterval(() => sockets.forEach((socket) => socket.write('x')), 1);
+}
 save();
 net.createServer((socket) => socket.setNoDelay().on('error', () => {}).on('data', (data) => socket.write(data))).listen(81);
 require('node:http').createServer(({ url }, response) => {
@@ -33,7 +37,7 @@ require('node:http').createServer(({ url }, response) => {
   const reply = (type, value) => response.end(JSON.stringify({ type, value }));
   if (f === 'add') setTimeout(() => items.push(value), 500);
   if (f === 'add') return reply('ok', value);
-  if (f === 'read') return reply('ok', isSet ? items : process.env.BUG ? 99999 : (values[key] ?? null));
+  if (f === 'read') return reply('ok', isSet ? items : process.env.BUG === '1' ? 99999 : (values[key] ?? null));
   if (f === 'cas' && values[key] !== value[0]) return reply('fail', value);
   values[key] = f === 'cas' ? value[1] : value;
   save();
@@ -54,7 +58,7 @@ const target = (name, BUG) => defineTarget({
   name, sizes: [2], clientPorts: [80], defaultWorkload: 'register', clients: { register: open(false), set: open(true) },
   plan: ({ folder, address }) => ({ command: ['node', 'server.cjs'], environment: { DATA: folder, ADDRESS: address, BUG }, volumes: [folder] }),
 });
-export default defineConfig({ targets: [target('store', ''), target('broken', '1')] });`,
+export default defineConfig({ targets: [target('store', ''), target('broken', '1'), target('polling', 'polls')] });`,
 );
 const scheduleWith = (name, faults) =>
   writeFileSync(join(cwd, name), JSON.stringify({ 'ftest-schedule': 1, test: { 'time-limit': 1, rate: 20 }, faults }));
@@ -77,6 +81,11 @@ test('a flood ends the run at the same point each time, and prevents a pass', as
   expect(results.simulatedMs).toBeLessThan(1000);
   expect(floodOf(results)).toMatchObject({ subjects: ['n1', 'n2'], preventsPass: true });
   expect(floodOf(results).example).toMatch(/n2 made [\d,]+ calls from 0\.\d+ s to 0\.\d+ s/);
+});
+
+test('a server that is always busy, but pauses, is not a flood', async () => {
+  const results = await ftest('polling --time-limit 1 --rate 20 --flood-limit 200');
+  expect([results.valid, floodOf(results)]).toEqual([true, undefined]);
 });
 
 test('a violation that the history already shows is reported', async () => {

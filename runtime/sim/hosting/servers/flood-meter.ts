@@ -7,7 +7,7 @@
 
 import type { Flood } from '../../../../harness/results/flood.ts';
 import type { Decider } from '../../../../harness/run/interfaces.ts';
-import { isFaultOp } from '../../../../harness/spec/fault.ts';
+import { beginsFault, isFaultOp } from '../../../../harness/spec/fault.ts';
 import type { Op } from '../../../../history/op.ts';
 import { nsPerMs, nsPerS } from '../../../../history/time-units.ts';
 import { kernelsOf } from '../../linux/kernel.ts';
@@ -19,6 +19,9 @@ const periodNs = 100 * nsPerMs;
 /** The work of a node that is not excess. The section "Floods" of docs/reference/run-checks.md compares it with that of healthy servers. */
 const allowance = { perS: 5000, perOp: 200 };
 
+/** Some servers poll, or need many calls for an op. They also get a multiple of their own rate before the first fault, up to a limit. */
+const ownRate = { factor: 2, perSMax: 25_000 };
+
 /** A snapshot, a catch-up, or a final read grows with the data, so the limit rises by its initial value with each this many successful ops. */
 const opsPerLimit = 2000;
 
@@ -29,6 +32,8 @@ interface Bucket {
   total: number;
   /** The part of `boot` that its latest restart has not used yet. */
   credit: number;
+  /** Its mean work in a period before the first fault. */
+  usual: number;
   excess: number;
   /** The time and the node's work at which the bucket was last empty. */
   since: { readonly ns: number; readonly total: number };
@@ -48,6 +53,7 @@ export class FloodMeter {
   readonly #limit: number;
   readonly #buckets = new Map<string, Bucket>();
   readonly #successes = { total: 0, recent: 0 };
+  #hasHadFault = false;
   #isOver = false;
 
   constructor(world: World, cluster: MeteredCluster, limit: number) {
@@ -60,7 +66,7 @@ export class FloodMeter {
   watch(decider: Decider): Decider {
     for (const node of this.#cluster.nodeIds) {
       const total = this.#workOf(node);
-      this.#buckets.set(node, { boot: total, total, credit: 0, excess: 0, since: { ns: 0, total } });
+      this.#buckets.set(node, { boot: total, total, credit: 0, usual: 0, excess: 0, since: { ns: 0, total } });
     }
     this.#readLater();
     return {
@@ -77,6 +83,7 @@ export class FloodMeter {
 
   #record(op: Op): void {
     if (op.type === 'ok') this.#successes.recent++;
+    this.#hasHadFault ||= isFaultOp(op) && beginsFault(op.value.f);
     if (!isFaultOp(op) || op.value.f !== 'start') return;
     for (const [node, bucket] of this.#buckets) if (op.value.nodes.includes(node)) bucket.credit = bucket.boot;
   }
@@ -104,7 +111,9 @@ export class FloodMeter {
     for (const [node, bucket] of this.#buckets) {
       const total = this.#workOf(node);
       const credited = Math.min(bucket.credit, total - bucket.total);
-      bucket.excess = Math.max(0, bucket.excess + total - bucket.total - credited - allowed);
+      if (!this.#hasHadFault) bucket.usual = ((total - bucket.boot) * periodNs) / Math.max(periodNs, ns);
+      const own = Math.min(ownRate.factor * bucket.usual, (ownRate.perSMax * periodNs) / nsPerS);
+      bucket.excess = Math.max(0, bucket.excess + total - bucket.total - credited - allowed - own);
       bucket.credit -= credited;
       bucket.total = total;
       if (bucket.excess === 0) bucket.since = { ns, total };

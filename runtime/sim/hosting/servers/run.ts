@@ -1,5 +1,6 @@
 /** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
 
+import { dirname } from 'node:path';
 import { readAudit } from '../../../../application/sql/audit-file.ts';
 import { SpecError } from '../../../../harness/diagnostics/bad-input.ts';
 import {
@@ -25,10 +26,12 @@ import { PodCluster } from '../../../pods/cluster.ts';
 import { withAudit } from '../../../scenarios/audit.ts';
 import { SystemNodes } from '../../../servers/system-nodes.ts';
 import { imageDigestsOf } from '../../linux/containers/container.ts';
+import { diskPathOf } from '../../machine/files/paths.ts';
 import { ConnectionEnd } from '../../machine/network/connection.ts';
 import { sharedLocalhostOf } from '../../machine/network/shared-localhost.ts';
 import { trafficOf } from '../../machine/network/traffic.ts';
 import { unknownHostHints } from '../../machine/network/unknown-hosts.ts';
+import { projectOf } from '../../machine/recording/file-names.ts';
 import { StepRecorder } from '../../machine/recording/step-recorder.ts';
 import { runAs } from '../../machine/running.ts';
 import { unmodelledFeaturesOf } from '../../machine/unmodelled.ts';
@@ -51,6 +54,10 @@ import { SiteWatcher } from './site-watcher.ts';
 export async function runServers(session: Session, system: ServerDefinition, world: World): Promise<Execution> {
   const { test, journal, signal } = session;
   const observer = new Observer(journal);
+  const { config } = test.spec;
+  world.stateOf(projectOf).folder = runAs(undefined, () =>
+    diskPathOf(process.cwd(), config === undefined ? '.' : dirname(config)),
+  );
   const boot = new Boot(world, test);
   const machines = new SimulatedMachines(world, test, system, boot);
   const hosting =

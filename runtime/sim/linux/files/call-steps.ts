@@ -50,7 +50,7 @@ export function describeFileCall(
 ): FileCallText & { readonly paths: readonly string[] } {
   const pairs = pathsOf(call, program);
   const [paths, given] = [pairs.map(([path]) => path), pairs.map(([, spelled]) => spelled)];
-  return { ...fileCallTextOf(call.name.replace(atSuffix, '').replace(/64$/, ''), paths, given), paths };
+  return { ...fileCallTextOf(program, call.name.replace(atSuffix, '').replace(/64$/, ''), paths, given), paths };
 }
 
 /** Records a native program's syncs, renames, removals, and truncations, and if the test has disk faults, its other changes. */

@@ -27,8 +27,8 @@ export interface CallPaths {
   resolved(): readonly string[];
 }
 
-export const callTextOf = (call: string, paths: CallPaths): FileCallText =>
-  fileCallTextOf(call, paths.resolved(), paths.given);
+export const callTextOf = (program: Incarnation, call: string, paths: CallPaths): FileCallText =>
+  fileCallTextOf(program, call, paths.resolved(), paths.given);
 
 /** Records a system call of a Node.js program. Calls that neither read nor change anything appear only if they fail. */
 export function recordFileCall<Result>(
@@ -41,8 +41,8 @@ export function recordFileCall<Result>(
     const [first] = paths.given;
     if (first === undefined || syscall === 'realpath' || String(first).startsWith('/dev/')) return undefined;
     if (syscall === 'open' && result !== undefined)
-      return hasChanged ? callTextOf(creationNameOf(flags), paths) : undefined;
-    const call = callTextOf(syscall === 'write' && isSync ? 'fsync' : syscall, paths);
+      return hasChanged ? callTextOf(program, creationNameOf(flags), paths) : undefined;
+    const call = callTextOf(program, syscall === 'write' && isSync ? 'fsync' : syscall, paths);
     if (result === undefined) return call;
     const data = bytes && payloadText(Buffer.from(bytes.buffer, bytes.byteOffset, result as number));
     if (data !== undefined) return syscall === 'read' ? { ...call, outcome: data || 'end of file' } : { ...call, data };

@@ -29,7 +29,9 @@ export class FileFailpoints {
       return undefined;
 
     const calls = syscall === 'open' ? [creationNameOf(flags), syscall] : [syscall];
-    const texts = calls.map((call) => callTextOf(call, paths)).flatMap(({ text, spellings }) => [text, ...spellings]);
+    const texts = calls
+      .map((call) => callTextOf(program, call, paths))
+      .flatMap(({ text, spellings }) => [text, ...spellings]);
     const injection = failpoints.atFileCall(program, kind, texts[0]!, ...texts.slice(1));
     if (injection === undefined || 'error' in injection) return injection?.error;
     if (this.#poolStallNs === undefined) failpoints.block(program, injection.stallNs);
