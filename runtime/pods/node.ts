@@ -112,7 +112,8 @@ export abstract class PodNode extends RealNode<Incarnation> {
     const isUp = this.#becomeReady(incarnation, settled);
     if (waitMs === undefined) return isUp;
     this.#unawaitedStart = isUp.catch((error) => this.callbacks.fail(error));
-    return Promise.race([isUp, sleep(waitMs, true)]);
+    // A timer takes at least a millisecond, in which a simulated program may complete its recovery. Stored schedules rely on that for 0.
+    return waitMs > 0 && waitMs < 1 ? true : Promise.race([isUp, sleep(waitMs, true)]);
   }
 
   async #becomeReady(incarnation: Incarnation, exitHandled: Promise<void>): Promise<boolean> {

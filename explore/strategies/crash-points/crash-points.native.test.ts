@@ -1,5 +1,5 @@
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../../cli/testing/ftest.ts';
 import { ftestHere } from '../../../cli/testing/here.ts';
@@ -127,4 +127,17 @@ test.each(
   const { faults, stats } = JSON.parse(stdout);
   expect(faults.kill).toBe(1);
   expect(stats.ok).toBeGreaterThan(fault.includes('skip') ? 59 : 29);
+});
+
+test('a crash can follow the first file operation of a restart', async () => {
+  const faults = ['0 s restore-disks', '0.1 s kill n1', '0.2 s start n1 wait 0.1 ms', '0.2 s kill n1 on io:open'];
+  writeFileSync(join(cwd, 'start.yaml'), JSON.stringify({ 'ftest-schedule': 1, faults }));
+  const command = 'test --schedule start.yaml --runtime sim --rate 50 --time-limit 0.3 --json';
+  const { store } = JSON.parse((await ftest('python', 'none', command)).stdout);
+  const lines = readFileSync(resolve(cwd, store, 'history.jsonl'), 'utf8')
+    .trim()
+    .split('\n');
+  const lastKill = lines.map((line) => JSON.parse(line)).findLast(({ f }) => f === 'kill');
+  expect(lastKill.time).toBeGreaterThan(200e6);
+  expect(lastKill.time).toBeLessThan(201e6);
 });

@@ -47,7 +47,7 @@ test('each point gets a kill and a power failure, and the load ends at the crash
   expect(specs[0].schedule.faults).toEqual([
     'at 0 s restore-disks',
     'at 0.1 s kill n1 on io:rename /b to /c',
-    'at 0.45 s start n1 wait 0 ms',
+    'at 0.45 s start n1 wait 0.1 ms',
   ]);
 });
 
@@ -102,9 +102,9 @@ test('a crash in a catch-up brings back the other majority', () => {
   const [subject, other] = [first, second].map((entry) => entry.split(' ').at(-1));
   const peer = ['n1', 'n2', 'n3'].find((node) => node !== subject && node !== other);
   expect([start, crash, restart]).toEqual([
-    `at 6 s start ${subject} wait 0 ms`,
+    `at 6 s start ${subject} wait 0.1 ms`,
     `at 6.1 s kill ${subject} ${peer} on io:rename /epoch.tmp to /epoch`,
-    `at 6.45 s start ${subject} ${other} wait 0 ms`,
+    `at 6.45 s start ${subject} ${other} wait 0.1 ms`,
   ]);
 });
 

@@ -111,7 +111,7 @@ const cheapOpsMax = 700;
 
 const opsBefore = ({ rate }: TestSpec, { atNs }: FileOperation): number => (rate * atNs) / nsPerS;
 
-/** A trigger cannot fire until the previous fault is complete. A start needs at least a millisecond for that. */
+/** A trigger cannot fire until the previous fault is complete. */
 const isInjecting = ({ injected = [] }: JobReport, atNs: number): boolean =>
   injected.filter(({ at }) => at <= atNs).length % 2 === 1;
 

@@ -128,7 +128,7 @@ describe('the situations', () => {
   test('let the likeliest successors of the leader have a short outage', () => {
     const overlaps = surveysOf(0).filter(({ situation }) => situation.name === 'overlapping outages');
     expect(overlaps.slice(0, 2).map(({ spec }) => spec.schedule.faults.slice(2, 5))).toEqual(
-      ['n5', 'n1'].map((node) => [`at 4 s kill ${node}`, `at 7 s start ${node} wait 0 ms`, 'at 10 s kill leader']),
+      ['n5', 'n1'].map((node) => [`at 4 s kill ${node}`, `at 7 s start ${node} wait 0.1 ms`, 'at 10 s kill leader']),
     );
   });
 
@@ -145,7 +145,7 @@ describe('the situations', () => {
       'at 0.505 s failed-fsync N',
       'at 0.8 s restore-disks',
       'at 2.5 s kill N',
-      'at 2.8 s start N wait 0 ms',
+      'at 2.8 s start N wait 0.1 ms',
     ]);
     expect(String(diskErrorsOf(['kill', 'failed-fsync'])[0].spec.schedule.faults)).not.toContain('slow-disk');
     expect(diskErrorsOf(['kill', 'slow-disk'])).toEqual([]);

@@ -85,8 +85,8 @@ const opsPerPhaseOfElection = 30;
 
 const minorityOf = (nodes: readonly string[]): readonly string[] => nodes.slice(0, (nodes.length - 1) >> 1);
 
-/** A start does not wait for the node, so that a crash can interrupt it. */
-export const startOf = (nodes: readonly string[]): string => `start ${nodes.join(' ')} wait 0 ms`;
+/** A start does not wait for the node, so that a crash can interrupt even its first call. A wait of 0 would take a millisecond. */
+export const startOf = (nodes: readonly string[]): string => `start ${nodes.join(' ')} wait 0.1 ms`;
 
 function operationSituations({ nodes: [subject], operations }: Stage): readonly Situation[] {
   const { burstsMs, atMs, lengthMs } = maintenance;
