@@ -36,7 +36,10 @@ test('the generated state machine passes the printed command', async () => {
   expect([run.code, run.stdout], run.stderr).toEqual([0, expect.stringMatching(/^valid[\s\S]*my-protocol/)]);
   expect(stdout).toEqual(mentioning('toy protocol', '--kind cluster'));
   expect(run.stdout).toContain('unedited template');
-  const search = await ftestHere(['explore', 'my-protocol', '--for', '0.1'], { cwd, oneCore: true });
+  const search = await ftestHere(
+    ['explore', 'my-protocol', '--nemesis', 'pause', '--time-limit', '1', '--rounds', '1', '--seed', '1'],
+    { cwd, oneCore: true },
+  );
   expect(search.stdout).toContain('unedited template');
 });
 
