@@ -414,7 +414,7 @@ const rows = {
   floodLimit: {
     flags: '--flood-limit <calls>',
     group: 'Target',
-    help: 'end a simulated run once a server that never pauses has made this many excess calls; 0 is no limit (default: 200000, or 0 with a schedule)',
+    help: 'end a simulated run once a server that never pauses has made this many excess calls; 0 removes the limit (default: 200000, or 0 with a schedule)',
     commands: ['test', 'explore'],
     misuse: needsSimulatedPrograms,
   },
